@@ -32,9 +32,9 @@
 
 - name: daytwo-password-goes-without-claims
   breaks: 'docs/providers/protect-data.md: the Secrets that a StatefulSet reads stay with its claims'
-  file: pkg/compose/needed.go
-  replace: ' || n.byClaims.Has(child.Key()) ||'
-  with: ' ||'
+  file: pkg/compose/remove.go
+  replace: 'facts.Needed = r.byClaims.Has(row.Key())'
+  with: 'facts.Needed = false'
   package: pkg/compose
   test: TestTheNextOrderGetsThePasswordOfTheClaimsThatWereLeft
 

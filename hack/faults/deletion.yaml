@@ -73,9 +73,9 @@
 
 - name: deletion-namespace-of-retained-instance
   breaks: 'docs/deletion.md: a Namespace stays around the data of a nested instance that a policy keeps'
-  file: pkg/compose/remover_keep.go
-  replace: 'fate.KeepAround(rows, child)'
-  with: 'fate.KeepAround(nil, child)'
+  file: pkg/deletion/family.go
+  replace: 'm.Parts...)'
+  with: 'm.Parts[:0]...)'
   package: pkg/compose
   test: TestATeardownKeepsTheNamespaceOfARetainedNestedInstancesChildren
 
@@ -114,8 +114,8 @@
 - name: deletion-nested-cause
   breaks: 'docs/deletion.md: a nested instance inherits the cause of a change'
   file: pkg/compose/request_nested.go
-  replace: 'passed == v1alpha1.CauseRevisionChanged || passed'
-  with: 'passed'
+  replace: 'case v1alpha1.CauseRevisionChanged, v1alpha1.CauseReferenceChanged,'
+  with: 'case v1alpha1.CauseReferenceChanged,'
   package: pkg/compose
   test: TestAnUpdateByItsParentDeletesDataOfANestedInstanceOnlyForAUser
 
@@ -202,8 +202,8 @@
 - name: deletion-side-effect
   breaks: 'docs/deletion.md: data stays if the user switches off another resource that the child reads'
   file: pkg/deletion/rule.go
-  replace: 'f.Data != v1alpha1.DataNone && !f.Policy.Keeps()'
-  with: 'f.Cause == v1alpha1.CauseRevisionChanged && f.Data != v1alpha1.DataNone && !f.Policy.Keeps()'
+  replace: '(f.Data != v1alpha1.DataNone && !f.Policy.Keeps()'
+  with: '(f.Cause == v1alpha1.CauseRevisionChanged && f.Data != v1alpha1.DataNone && !f.Policy.Keeps()'
   package: pkg/deletion
   test: TestEachCauseHasItsRowOfTheTable
 

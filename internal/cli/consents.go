@@ -12,15 +12,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/cli-runtime/pkg/resource"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 )
 
-// consentFlags allow a harmful change for one write. The annotations of the same names would allow later ones too.
+// consentFlags allow a harmful change for one write.
 type consentFlags struct {
 	breaking bool
 	dataLoss []string
@@ -48,12 +48,12 @@ func (*consentFlags) explain(err error) error {
 	if !is || rejection.ErrStatus.Details == nil {
 		return err
 	}
-	flags, annotations := sets.New[string](), field.NewPath("metadata", "annotations")
+	flags := sets.New[string]()
 	for _, cause := range rejection.ErrStatus.Details.Causes {
 		switch cause.Field {
-		case annotations.Key(v1alpha1.AnnotationAllowBreaking).String():
+		case consent.Breaking.Field().String():
 			flags.Insert("--allow-breaking-changes")
-		case annotations.Key(v1alpha1.AnnotationAllowDataLoss).String():
+		case consent.DataLoss.Field().String():
 			flags.Insert("--allow-data-loss=RESOURCES")
 		}
 	}

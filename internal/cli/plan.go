@@ -7,23 +7,19 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strconv"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/jsonmergepatch"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/resource"
-	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 )
 
 // The exit codes of krop plan, as kubectl diff has them.
@@ -54,8 +50,10 @@ type planOptions struct {
 	files      resource.FilenameOptions
 	output     string
 	serverSide bool
-	force      bool
-	all        bool
+	// hasMode says that --server-side was given.
+	hasMode bool
+	force   bool
+	all     bool
 }
 
 func newPlanCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
@@ -66,6 +64,7 @@ func newPlanCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 		Long: `Show what applying a file would do. The command writes nothing, and hides the values of Secrets.
 
 For an instance, it lists the children that would be created, changed or deleted, and those that would have to wait.
+It names each child whose data would go, and the consent that the write needs.
 Changes that krop would make anyway, such as reverting drift, are listed separately and do not affect the exit code.
 
 For a blueprint, it summarizes the effect on all instances. It shows a few in full, starting with those that would
@@ -83,6 +82,7 @@ The exit code is 0 if nothing would change, 1 if something would, and more than 
   kubectl get database orders -o yaml | sed 's/backup: true/backup: false/' | krop plan -f -`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
+			options.hasMode = command.Flags().Changed("server-side")
 			different, err := options.run(command.Context(), command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
 			switch {
 			case err != nil:
@@ -98,7 +98,7 @@ The exit code is 0 if nothing would change, 1 if something would, and more than 
 	own.StringSliceVarP(&options.files.Filenames, "filename", "f", nil, "Files, folders and URLs with instances, blueprints and Packages; - for standard input.")
 	own.BoolVarP(&options.files.Recursive, "recursive", "R", false, "Read subfolders too.")
 	own.StringVarP(&options.output, "output", "o", "", "Output format: json or yaml; text if empty.")
-	own.BoolVar(&options.serverSide, "server-side", false, "Show what kubectl apply --server-side would do.")
+	own.BoolVar(&options.serverSide, "server-side", false, "Show what kubectl apply --server-side would do. The default is the mode in which each object was last applied.")
 	own.BoolVar(&options.force, "force-conflicts", false, "With --server-side, take over fields that others have set.")
 	own.BoolVar(&options.all, "all", false, "Show every child, even if a resource has many.")
 	describe(command, own, kubectl)
@@ -120,6 +120,8 @@ type planned struct {
 	*v1alpha1.Changes
 	Blueprint *v1alpha1.BlueprintChanges `json:"changes,omitempty"`
 	Package   *v1alpha1.PackageChanges   `json:"package,omitempty"`
+	// AllowDataLoss is the value of that annotation without which the write is rejected.
+	AllowDataLoss string `json:"allowDataLoss,omitempty"`
 }
 
 func (p *planned) isDifferent() bool {
@@ -181,9 +183,10 @@ func (o planOptions) plan(ctx context.Context, info *resource.Info) (*planned, e
 		return nil, err
 	}
 	answer, _ := object.(*unstructured.Unstructured)
+	asked := consent.Asked(answer)
 	plan := &planned{
 		APIVersion: answer.GetAPIVersion(), Kind: answer.GetKind(), Namespace: answer.GetNamespace(), Name: answer.GetName(),
-		Action: v1alpha1.ActionUpdate, Fields: engine.Diff(live, answer),
+		Action: v1alpha1.ActionUpdate, Fields: engine.Diff(live, answer), AllowDataLoss: asked,
 	}
 	if live == nil {
 		plan.Action, plan.Fields = v1alpha1.ActionCreate, nil // the user has just written them
@@ -232,36 +235,6 @@ func read(info *resource.Info) (*unstructured.Unstructured, error) {
 	}
 	live, _ := object.(*unstructured.Unstructured)
 	return live, err
-}
-
-// request is the write that kubectl apply would make.
-func (o planOptions) request(info *resource.Info, live *unstructured.Unstructured) (*rest.Request, error) {
-	applied, original := info.Object.DeepCopyObject().(*unstructured.Unstructured), ""
-	if live != nil && !o.serverSide {
-		// kubectl apply writes this annotation. Without any, the patch would remove those of others.
-		original = live.GetAnnotations()[corev1.LastAppliedConfigAnnotation]
-		v1alpha1.Annotate(applied, corev1.LastAppliedConfigAnnotation, original)
-	}
-	modified, err := runtime.Encode(unstructured.UnstructuredJSONScheme, applied)
-	if err != nil {
-		return nil, err
-	}
-	switch {
-	case o.serverSide:
-		return info.Client.Patch(types.ApplyYAMLPatchType).Name(info.Name).
-			Param("fieldManager", "kubectl").Param("force", strconv.FormatBool(o.force)).Body(modified), nil
-	case live == nil:
-		return info.Client.Post().Body(modified), nil
-	}
-	current, err := live.MarshalJSON()
-	if err != nil {
-		return nil, err
-	}
-	patch, err := jsonmergepatch.CreateThreeWayJSONMergePatch([]byte(original), modified, current)
-	if err != nil {
-		return nil, err
-	}
-	return info.Client.Patch(types.MergePatchType).Name(info.Name).Body(patch), nil
 }
 
 func (o planOptions) print(out io.Writer, plans []*planned) error {

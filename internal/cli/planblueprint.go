@@ -37,8 +37,7 @@ func (t *planText) blueprint(changes *v1alpha1.BlueprintChanges) {
 		fmt.Fprintf(t, "%s%s\n", strings.ToUpper(text[:1]), text[1:])
 	}
 	if len(changes.LostData) > 0 {
-		fmt.Fprintf(t, "%s\n", t.paint(red, fmt.Sprintf("This change deletes objects that hold data. krop rejects it without the annotation %s: %q",
-			v1alpha1.AnnotationAllowDataLoss, strings.Join(changes.LostData, ","))))
+		fmt.Fprintf(t, "%s\n", t.paint(red, "This change deletes or overwrites data, and needs a consent for these resources: "+strings.Join(changes.LostData, ", ")))
 	}
 }
 

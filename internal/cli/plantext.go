@@ -54,6 +54,7 @@ func (t *planText) add(p *planned) {
 	}
 	if p.Blueprint != nil {
 		t.blueprint(p.Blueprint)
+		t.asksFor(p.AllowDataLoss)
 		return
 	}
 	if p.Host != "" {
@@ -66,6 +67,14 @@ func (t *planText) add(p *planned) {
 		t.children(anyway)
 	}
 	fmt.Fprintf(t, "\n%s\n", summaryOf(p.Changes))
+	t.asksFor(p.AllowDataLoss)
+}
+
+// asksFor shows the consent without which the write is rejected, if there is one.
+func (t *planText) asksFor(value string) {
+	if value != "" {
+		fmt.Fprintf(t, "%s\n", t.paint(red, fmt.Sprintf("krop rejects this change without the annotation %s: %q", v1alpha1.AnnotationAllowDataLoss, value)))
+	}
 }
 
 // apart tells what the user's change does from what krop does anyway.

@@ -215,7 +215,7 @@ func describeSkipped(name string, state *v1alpha1.RolloutStatus) (text string) {
 			v1alpha1.Count(waiting, "instance"), state.Revision)
 	}
 	if others > 0 {
-		text += fmt.Sprintf("The rollout has skipped %s. It skips those that are pinned, paused, held or orphaned, or that can't get the revision.\n",
+		text += fmt.Sprintf("The rollout has skipped %s. It skips those that are pinned, paused, held or orphaned, those whose protected data it would take, and those that can't get the revision.\n",
 			v1alpha1.Count(others, "instance"))
 	}
 	switch {

@@ -64,7 +64,7 @@ func TestTheRolloutOfAPackageNamesItsBlueprintsWithSkippedInstances(t *testing.T
 
 	var out strings.Builder
 	const want = `package/db successfully rolled out: db 2.0.0 is installed
-rgd/pinned: The rollout has skipped 2 instances. It skips those that are pinned, paused, held or orphaned, or that can't get the revision.
+rgd/pinned: The rollout has skipped 2 instances. It skips those that are pinned, paused, held or orphaned, those whose protected data it would take, and those that can't get the revision.
 See in which workspaces: krop consumers rgd/pinned
 `
 	if said, err := rollout.print(&out, p, ""); said != "" || err != nil || out.String() != want {

@@ -186,7 +186,7 @@ func TestAnEditMustNotDeleteData(t *testing.T) {
 		"a stored default":     {both: []string{"disk-", "disk-${string(schema.spec.parts)}"}, edit: []string{"default=2", "default=3"}},
 		"a custom resource":    {edit: []string{"{name: team}", "{name: other}"}, fails: "may hold data"},
 		"another blueprint":    {edit: []string{"name: stores", "name: shops"}, fails: "cannot change the name"},
-		"one without data":     {edit: []string{"{name: team}", "{name: other}", "id: team", "id: team\n    holdsData: false"}},
+		"one without data":     {both: []string{"id: team", "id: team\n    holdsData: false"}, edit: []string{"{name: team}", "{name: other}"}},
 		"a variable":           {both: []string{"  resources:", "  variables: {prefix: old-}\n  resources:", "disk-", "${variables.prefix}"}, edit: []string{"old-", "new-"}, fails: lost},
 		"a child that waits":   {both: []string{"id: report", "id: report\n    holdsData: true"}, edit: []string{"name: report", "name: other"}, fails: "cannot be checked"},
 	} {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -14,6 +15,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/nameguard"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
@@ -116,7 +118,7 @@ func (e *editCheck) losses(plan *engine.Plan) error {
 		if loss == "" {
 			continue
 		}
-		if e.current.typed.MayLoseData(row.ID) {
+		if e.consents(row.ID) {
 			e.result.Notes = append(e.result.Notes, loss+": the blueprint's annotation allows it")
 		} else {
 			errs = append(errs, errors.New(loss))
@@ -126,15 +128,28 @@ func (e *editCheck) losses(plan *engine.Plan) error {
 	if len(errs) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w\nkeep the resource's id, name, target and includeWhen, or accept the loss with the annotation %s: %s",
+	return fmt.Errorf("%w\nkeep the resource's id, name, target and includeWhen, or accept the loss by adding the annotation %s: %s",
 		errors.Join(errs...), v1alpha1.AnnotationAllowDataLoss, strings.Join(sets.List(lost), ","))
+}
+
+// consents takes any value that the edit adds. Which one is tied to the change depends on the server's revision.
+func (e *editCheck) consents(id string) bool {
+	edit := consent.Write{Before: e.earlier.typed.Annotations, After: e.current.typed.Annotations}
+	return slices.ContainsFunc(edit.Added(consent.DataLoss), func(value string) bool { return consent.Word(value) == id })
 }
 
 // lossOf is empty if the instance keeps the data of a child.
 func (e *editCheck) lossOf(plan *engine.Plan, row v1alpha1.ComposedResource) string {
-	risk, holds := e.risks[v1alpha1.NodeID(row.ID)], e.dataIn(row)
-	if holds == "" || risk == engine.RiskNone {
+	risk := e.risks[v1alpha1.NodeID(row.ID)]
+	if risk != engine.RiskNone && plan.RepeatsRun(row) != engine.RepeatsNot {
+		return fmt.Sprintf("resource %q: the edit runs %s %q again, which may overwrite data", row.ID, row.Kind, row.Name)
+	}
+	if risk == engine.RiskNone || len(engine.DataOf([]v1alpha1.ComposedResource{row}, e.earlier.program, e.edited)) == 0 {
 		return ""
+	}
+	holds := "holds data"
+	if row.HoldsData == v1alpha1.DataAssumed {
+		holds = "has no holdsData and may hold data"
 	}
 	if rename := nameguard.RenameIn(e.edited, plan, row.Key(), e.before.observed[row.Key()]); rename != nil {
 		return fmt.Sprintf("resource %q: the edit changes %s", row.ID, rename)
@@ -152,17 +167,4 @@ func (e *editCheck) lossOf(plan *engine.Plan, row v1alpha1.ComposedResource) str
 		verb += "s"
 	}
 	return fmt.Sprintf("resource %q: the edit %s %s %q, which %s", row.ID, verb, row.Kind, row.Name, holds)
-}
-
-// dataIn is empty if no data goes with the child. Of a custom resource, only the live object could show that.
-func (e *editCheck) dataIn(row v1alpha1.ComposedResource) string {
-	if len(engine.DataOf([]v1alpha1.ComposedResource{row}, e.earlier.program, e.edited)) > 0 {
-		return "holds data"
-	}
-	node := e.edited.NodeOf(row.ID, row.Key().GroupResource)
-	isDeclaredNow := node != nil && node.Data != nil
-	if fate.IsUndeclared(row) && !isDeclaredNow {
-		return "has no holdsData and may hold data"
-	}
-	return ""
 }

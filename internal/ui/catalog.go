@@ -64,8 +64,8 @@ type bindingPlan struct {
 	Digest string `json:"digest"`
 }
 
-// consent is the user's answer to a bindingPlan.
-type consent struct {
+// bindRequest is the user's answer to a bindingPlan.
+type bindRequest struct {
 	Name   string `json:"name"`
 	Digest string `json:"digest"`
 }
@@ -93,7 +93,7 @@ func (s *Server) claims(r *http.Request) (*bindingPlan, error) {
 }
 
 // bind accepts only the claims that the user has seen. It returns the warnings that are new.
-func (s *Server) bind(ctx context.Context, given consent) ([]string, error) {
+func (s *Server) bind(ctx context.Context, given bindRequest) ([]string, error) {
 	client, plan, err := s.planBinding(ctx, given.Name)
 	if err != nil {
 		return nil, err

@@ -45,6 +45,8 @@ type draft struct {
 	Base *base `json:"base,omitempty"`
 	// Confirmed is outcome.Losses, once the user has agreed to them.
 	Confirmed string `json:"confirmed,omitempty"`
+	// consent is what the server has asked for these losses.
+	consent string
 }
 
 // base identifies the spec that an edit began with. A resourceVersion would also change with the status.

@@ -13,6 +13,7 @@ import (
 	"go.opendefense.cloud/krop/internal/client/graph"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 )
 
 // outcome is what the server says to a draft.
@@ -29,6 +30,8 @@ type outcome struct {
 	Unchanged int                    `json:"unchanged,omitempty"`
 	// Losses identifies the children that would be deleted or replaced. It is empty if there are none.
 	Losses string `json:"losses,omitempty"`
+	// asked is the consent that the write needs.
+	asked string
 }
 
 type fieldError struct {
@@ -72,6 +75,8 @@ func errorsByField(rejection error) (out []fieldError) {
 
 // readChanges reads the answer to a dry run. before is nil for an order.
 func (o *outcome) readChanges(before, after *unstructured.Unstructured) (err error) {
+	o.asked = consent.Asked(after)
+	o.Losses = o.asked // it differs if other data has come under the same name
 	var rows []v1alpha1.ComposedResource
 	if before != nil {
 		o.Fields = engine.Diff(before, after)
@@ -94,7 +99,9 @@ func (o *outcome) readChanges(before, after *unstructured.Unstructured) (err err
 		if isLost {
 			o.Losses += fmt.Sprintln(child.Action, child.ID, child.Namespace, child.Name)
 		}
-		o.Children = append(o.Children, childChange{ChildChange: child, LosesData: isLost && mayHoldData(rows, child.ID)})
+		isAsked := slices.ContainsFunc(consent.Split(o.asked), func(value string) bool { return consent.Word(value) == child.ID })
+		losesParts := isAsked && child.Action == v1alpha1.ActionUpdate && child.Message != "" // a nested instance, or a release
+		o.Children = append(o.Children, childChange{ChildChange: child, LosesData: losesParts || (isLost && mayHoldData(rows, child.ID))})
 	}
 	return nil
 }

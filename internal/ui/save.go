@@ -16,6 +16,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/client/servedkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 )
 
 const fieldManager = "krop-ui"
@@ -34,6 +35,7 @@ func (s *Server) save(ctx context.Context, d draft) (*outcome, error) {
 		if err != nil || len(out.Errors) > 0 || out.Losses != "" && out.Losses != d.Confirmed {
 			return out, err
 		}
+		d.consent = out.asked
 	}
 	return s.submit(ctx, d, false)
 }
@@ -106,6 +108,9 @@ func (s *submission) update(ctx context.Context) (err error) {
 	edited := s.before.DeepCopy()
 	if s.draft.Spec != nil {
 		edited.Object["spec"] = s.draft.Spec
+	}
+	if s.draft.consent != "" {
+		v1alpha1.Annotate(edited, consent.DataLoss.OnceKey, s.draft.consent)
 	}
 	return s.send(ctx, s.request(http.MethodPut).Name(edited.GetName()), edited)
 }

@@ -452,9 +452,9 @@ spec:
                     holdsData:
                       description: |-
                         holdsData says whether the object, or what belongs to it, holds data that can't be made again. By default, that is so
-                        for volumes, StatefulSets, Namespaces, CustomResourceDefinitions, kinds that come from an APIExport, and custom resources
-                        with a sign of state: the category managed, a storage class or volume claim in their schema, or a finalizer. The table of
-                        known kinds adds more. In an instance that is protected or keeps its data, other custom resources are presumed to hold data.
+                        for volumes, StatefulSets, Namespaces, CustomResourceDefinitions, and custom resources with a sign of state: the category
+                        managed, a storage class or volume claim in their schema, or a finalizer. The table of known kinds adds more. Other custom
+                        resources and kinds from an APIExport are assumed to hold data, so that an edit which drops one needs a consent.
                       type: boolean
                     id:
                       description: 'id names the resource in expressions: ${id.status.field}.
@@ -1469,8 +1469,8 @@ spec:
                   served.
                 type: string
               pendingDataLoss:
-                description: pendingDataLoss has the resources that the annotation
-                  allow-data-loss-once has named, until that edit is published.
+                description: pendingDataLoss has the resources that a consent to the
+                  present spec has named, until that edit is published.
                 items:
                   type: string
                 type: array

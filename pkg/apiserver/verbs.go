@@ -10,7 +10,6 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/handlers"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/pkg/registry/defaulted"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
@@ -40,7 +39,7 @@ var verbs = []struct {
 		return handlers.CreateResource(s, scope, admit)
 	})},
 	{"update", handle(func(s rest.Updater, scope *handlers.RequestScope, admit admission.Interface) http.HandlerFunc {
-		return defaulted.Handler(s, func(s rest.Updater) http.HandlerFunc { return handlers.UpdateResource(s, scope, admit) })
+		return handlers.UpdateResource(s, scope, admit)
 	})},
 	{"watch", handle(func(s rest.Watcher, scope *handlers.RequestScope, _ admission.Interface) http.HandlerFunc {
 		lister, ok := s.(rest.Lister)

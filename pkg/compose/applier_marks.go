@@ -72,7 +72,8 @@ func mayStayAsOrphan(row v1alpha1.ComposedResource) bool {
 	if row.Nested || row.RunResult != "" || row.HoldsData == v1alpha1.DataNone {
 		return false
 	}
-	return row.State == v1alpha1.StateOrphaned || row.Cause == v1alpha1.CauseRevisionChanged || row.Cause == v1alpha1.CauseReferenceChanged
+	unasked := []v1alpha1.Cause{v1alpha1.CauseRevisionChanged, v1alpha1.CauseReferenceChanged, v1alpha1.CauseNoConsent}
+	return row.State == v1alpha1.StateOrphaned || slices.Contains(unasked, row.Cause)
 }
 
 // markUnwritten updates the marks and owners of the children that Apply could not write, for example since they wait for a value.

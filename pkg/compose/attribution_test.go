@@ -71,9 +71,10 @@ func TestSwitchingOffWhatDataReadsKeepsTheDataAndWarns(t *testing.T) {
 }
 
 func TestAnUpdateByItsParentDeletesDataOfANestedInstanceOnlyForAUser(t *testing.T) {
-	for _, cause := range []v1alpha1.Cause{v1alpha1.CauseRevisionChanged, v1alpha1.CauseReferenceChanged, v1alpha1.CauseInstanceChanged} {
+	for _, cause := range []v1alpha1.Cause{v1alpha1.CauseRevisionChanged, v1alpha1.CauseReferenceChanged, v1alpha1.CauseNoConsent, v1alpha1.CauseInstanceChanged} {
 		t.Run(string(cause), func(t *testing.T) {
 			f := newFixture(t, optionalData, map[string]any{"parts": "settings,disk"})
+			f.store.instance.SetLabels(map[string]string{v1alpha1.LabelInstanceUID: "parent"})
 			before := f.write().Instance
 			f.change(map[string]any{"parts": "settings"})
 			f.annotateInstance(v1alpha1.AnnotationDesiredHash, "changed")

@@ -12,8 +12,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/composite"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // maxChangedBytes bounds the fields in Changes. Each child is listed anyway, which takes some 200 bytes.
@@ -30,6 +32,7 @@ func (p *preflight) changes(ctx context.Context, plan *engine.Plan, rows []v1alp
 	out, left := &v1alpha1.Changes{Host: plan.Host, Unchanged: unchanged}, maxChangedBytes
 	for _, each := range changed {
 		shown := redact(*each.ChildChange)
+		p.dataGuard.mark(&shown, each)
 		left = shorten(&shown, left)
 		out.Children = append(out.Children, shown)
 	}
@@ -40,6 +43,8 @@ func (p *preflight) changes(ctx context.Context, plan *engine.Plan, rows []v1alp
 type compared struct {
 	*v1alpha1.ChildChange
 	child child
+	// predecessor is the child whose place it takes under another name; usually zero.
+	predecessor v1alpha1.ObjectKey
 	// after is what the child would look like; nil if it would not be written.
 	after *unstructured.Unstructured
 }
@@ -66,7 +71,11 @@ func (p *preflight) compare(plan *engine.Plan, rows []v1alpha1.ComposedResource)
 			unchanged++
 			continue
 		}
-		changed = append(changed, compared{ChildChange: change, child: childOf(row), after: c.after[row.Key()]})
+		each := compared{ChildChange: change, child: childOf(row), after: c.after[row.Key()]}
+		if predecessor, has := c.replaced[row.ID]; has && change.Action == v1alpha1.ActionReplace {
+			each.predecessor = predecessor.Key()
+		}
+		changed = append(changed, each)
 	}
 	return changed, unchanged
 }
@@ -133,6 +142,11 @@ func (c *changing) of(row v1alpha1.ComposedResource) *v1alpha1.ChildChange {
 		state = c.inventory.child(row.Key())
 	}
 	child, wanted := c.wanted[row.Key()]
+	// A resource that waits keeps its children until then, but the write decides about them.
+	isWaiting := row.State == v1alpha1.StatePending || row.State == v1alpha1.StateFailed
+	if isWaiting && row.Cause != "" && c.plan.DemandFor(row) == fate.Dropped {
+		row = decided(row, deletion.Facts{Cause: row.Cause}.With(fate.InRow(row)))
+	}
 	goesLater := row.Reason == v1alpha1.ReasonKeptForWorkloads && c.plan.Node(v1alpha1.NodeID(row.ID)) == nil // no successor's row says it
 	switch {
 	case row.State == v1alpha1.StateDeleting, goesLater:

@@ -37,6 +37,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/respite"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/childcache"
@@ -95,8 +96,8 @@ type Request struct {
 	// Version returns the resourceVersion at which a child was last seen to be the instance's, by its UID; empty if that isn't known.
 	// As long as it is the same, the child can be deleted without reading it first. May be nil.
 	Version func(child types.UID) string
-	// ByDefaults says that an update changes the spec by leaving out a field that has a default. So it asks for the deletion of no data.
-	ByDefaults bool
+	// Consent is what the write of an update accepts.
+	Consent consent.Write
 	// SetupAge is how old the last check of an isolated namespace may be; zero for the default.
 	SetupAge time.Duration
 	// Unlisted are children of the instance that its inventory lacks. Their namespaces are not pruned.
@@ -156,6 +157,8 @@ type Result struct {
 	Cached sets.Set[v1alpha1.ObjectKey]
 	// TakesOver says that an object on a shared plane was this instance's child before, or is handed to it. Only Preflight sets it.
 	TakesOver bool
+	// TakesReleased says that the instance takes back data that a policy has kept, and that none of its own would keep. Only Preflight sets it.
+	TakesReleased bool
 	// Changes is what applying the instance would do to its children; nil unless the request asks for it.
 	Changes *v1alpha1.Changes
 	// Warnings are for the Warning header: failures after the instance was stored, and skipped dry runs.

@@ -36,7 +36,7 @@ func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory
 		if losesSafeguard && (present.err != nil || request.checkCurrent(ctx, instances, request.Instance) != nil) {
 			return nil
 		}
-		return cmp.Or(request.withLatePolicy(row, live), request.withPauseNoted(request.remarkedAndReowned(row, inventory, live, present), live))
+		return cmp.Or(withLatePolicy(row, live), request.withPauseNoted(request.remarkedAndReowned(row, inventory, live, present), live))
 	})
 	return cmp.Or(err, present.err)
 }

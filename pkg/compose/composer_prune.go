@@ -36,7 +36,7 @@ func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan
 		fate.YieldToParent(&stale[i], request.Instance)
 	}
 	r := c.pruner(request, composition.Resources)
-	if err := r.gather(ctx, stale, deletion.Facts{}); err != nil {
+	if err := r.gather(ctx, stale, deletion.Facts{Protected: deletion.IsProtected(request.Instance)}); err != nil {
 		return nil, err
 	}
 	going, staying := r.split(stale)
@@ -85,22 +85,6 @@ func (c *Composer) Expire(ctx context.Context, request Request, children []v1alp
 	composition.Resources = keepMessages(left, composition.Resources)
 	recorded, err := recordComposition(ctx, statuses, stored, composition)
 	return &Result{Instance: recorded, Err: failure}, err
-}
-
-// gather finds the facts about some children of a living instance. shared are those that hold for all of them.
-func (r *remover) gather(ctx context.Context, children []v1alpha1.ComposedResource, shared deletion.Facts) error {
-	r.known = make(map[v1alpha1.ObjectKey]deletion.Facts, len(children))
-	for _, row := range children {
-		facts, err := r.composer.stored().OfRow(ctx, r.request.instanceKey(), row, shared)
-		if err != nil {
-			return fmt.Errorf("reading nested instance %s: %w", row.Name, err)
-		}
-		r.known[row.Key()] = facts
-	}
-	if err := r.meetFamily(ctx, children, shared); err != nil {
-		return err
-	}
-	return r.noteOccupants(ctx, children)
 }
 
 // pruner is a remover for children that have no successor, so that data may still need them.

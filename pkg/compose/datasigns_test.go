@@ -72,14 +72,15 @@ func TestASideEffectKeepsCustomResourcesWithASignOfData(t *testing.T) {
 		category, field, more                 string
 		finalizer, protected, requested, kept bool
 	}{
-		"no sign":                      {},
-		"the category":                 {category: "managed", kept: true},
-		"a storage class":              {field: "storageClassName", kept: true},
-		"a finalizer that has gone":    {finalizer: true, kept: true},
-		"protected":                    {protected: true, kept: true},
-		"protected, with other data":   {protected: true, more: otherData, kept: true},
-		"the author says no":           {category: "managed", finalizer: true, protected: true, more: "    holdsData: false"},
-		"its own condition is off too": {category: "managed", requested: true},
+		"no sign":                        {kept: true},
+		"it is replaced when it changes": {more: "    updatePolicy: Replace"},
+		"the category":                   {category: "managed", kept: true},
+		"a storage class":                {field: "storageClassName", kept: true},
+		"a finalizer that has gone":      {finalizer: true, kept: true},
+		"protected":                      {protected: true, kept: true},
+		"protected, with other data":     {protected: true, more: otherData, kept: true},
+		"the author says no":             {category: "managed", finalizer: true, protected: true, more: "    holdsData: false"},
+		"its own condition is off too":   {category: "managed", requested: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, engines := newOperated(t, cmp.Or(c.category, "all"), cmp.Or(c.field, "label"), c.more)

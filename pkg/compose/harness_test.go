@@ -25,6 +25,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/planetest"
@@ -196,8 +197,17 @@ func (unaccepted) ConfirmOwners(context.Context, v1alpha1.ExportKey, logicalclus
 	return nil
 }
 
+// consenting accepts the loss of each resource's data. dataguard_test.go has the writes without that.
+func (f *fixture) consenting() consent.Write {
+	var ids []string
+	for _, node := range f.program.Nodes {
+		ids = append(ids, string(node.ID))
+	}
+	return consent.Write{After: map[string]string{consent.DataLoss.OnceKey: consent.Join(ids)}}
+}
+
 func (f *fixture) request() compose.Request {
-	return compose.Request{Program: f.program, Consumer: consumer, Instance: f.store.get()}
+	return compose.Request{Program: f.program, Consumer: consumer, Instance: f.store.get(), Consent: f.consenting()}
 }
 
 // admit runs preflight and stores what it says, as a request would.

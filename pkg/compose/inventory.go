@@ -54,6 +54,8 @@ type childState struct {
 	created bool
 	// replaces says that a dry run has found that the child would be deleted and created again.
 	replaces bool
+	// asked is the consent that the dry run of a nested instance has asked for; empty if its update deletes no data.
+	asked string
 	// repeats is that of the last attempt.
 	repeats []managedfields.Repeat
 	// growsTo is the size that a dry run has found the volume claims of a StatefulSet to get; usually empty.

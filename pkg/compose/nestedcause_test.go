@@ -56,14 +56,13 @@ func TestAnUpdateDuringAPauseKeepsOnlyTheCausesOfItsUser(t *testing.T) {
 }
 
 func TestALateDataPolicyReachesANestedInstanceThatIsBeingDeleted(t *testing.T) {
-	request, nested := Request{Program: &engine.Program{}, Instance: &unstructured.Unstructured{}}, &unstructured.Unstructured{}
-	v1alpha1.Annotate(request.Instance, v1alpha1.AnnotationDataPolicy, "Retain")
+	nested := &unstructured.Unstructured{}
 	row := v1alpha1.ComposedResource{Nested: true, DeletionPolicy: v1alpha1.DeletionRetain}
-	if got := request.withLatePolicy(row, nested); got != nil {
+	if got := withLatePolicy(row, nested); got != nil {
 		t.Errorf("one that is kept whole became %v", got)
 	}
 	nested.SetDeletionTimestamp(new(metav1.Now()))
-	if got := request.withLatePolicy(row, nested); got == nil || got.GetAnnotations()[v1alpha1.AnnotationDataPolicy] != "Retain" {
+	if got := withLatePolicy(row, nested); got == nil || got.GetAnnotations()[v1alpha1.AnnotationDeletionPolicy] != "Retain" {
 		t.Errorf("got %v", got)
 	}
 }

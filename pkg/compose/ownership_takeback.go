@@ -89,3 +89,10 @@ func (o *ownership) isFormerChild(node *engine.NodePlan, child engine.Child, fou
 	}
 	return isRetained || o.isAvailable(a)
 }
+
+// exposesReleased says whether a row takes back data that a policy has kept, and has no such policy itself.
+func (o *ownership) exposesReleased(row v1alpha1.ComposedResource) bool {
+	state := o.inventory.children[row.Key()]
+	isReleased := state != nil && state.live != nil && deletion.IsReleased(state.live)
+	return isReleased && row.HoldsData != v1alpha1.DataNone && !row.DeletionPolicy.Keeps()
+}

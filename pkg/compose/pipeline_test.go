@@ -296,7 +296,7 @@ func TestAnUpdateDeletesNoDataIfTheFunctionFailsForTheEarlierSpec(t *testing.T) 
 	}
 	f.succeeds(f.update(names("a")))
 	f.reconcile()
-	f.expectOrphaned("volumes", v1alpha1.CauseReferenceChanged)
+	f.expectOrphaned("volumes", v1alpha1.CauseNoConsent)
 }
 
 func TestAChildIsObservedUnderANewKeyBeforeItIsWritten(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/compose/reservation"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -74,6 +75,12 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 		refused, renamed := p.checkRenames(ctx, plan)
 		findings, warnings = slices.Concat(findings, more, refused), append(warnings, renamed...)
 	}
+	var needed []string
+	if p.accepts(plan, findings) {
+		if needed, err = p.dataGuard.check(ctx, plan); err != nil {
+			return &Result{Plan: plan, Seen: w.inventory.seen()}, err
+		}
+	}
 	// This is the last check, so that a rejected write reserves nothing.
 	findings = p.reserveNames(ctx, plan, findings)
 	// The answer refers to the log for what it withholds.
@@ -84,7 +91,11 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	if err != nil {
 		return &Result{Plan: plan, Seen: w.inventory.seen()}, err
 	}
-	return p.admitted(ctx, plan, slices.Concat(ofHost, warnings, awaited))
+	result, err := p.admitted(ctx, plan, slices.Concat(ofHost, warnings, awaited))
+	if err == nil {
+		consent.Ask(result.Instance, needed)
+	}
+	return result, err
 }
 
 // preflight judges the dry runs of a work: it rejects the request, or returns the instance to store.
@@ -97,6 +108,7 @@ type preflight struct {
 	planner   *planner
 	restore   *restore
 	work      *work
+	dataGuard *dataGuard
 
 	// before is the result of planBefore, once that was called.
 	before *engine.Plan
@@ -105,7 +117,7 @@ type preflight struct {
 func newPreflight(w *work) *preflight {
 	return &preflight{
 		scope: w.scope, inventory: w.inventory, ownership: w.ownership, writer: w.writer,
-		report: w.report, planner: w.planner, restore: w.restore, work: w,
+		report: w.report, planner: w.planner, restore: w.restore, work: w, dataGuard: &dataGuard{scope: w.scope, inventory: w.inventory},
 	}
 }
 
@@ -170,7 +182,8 @@ func (p *preflight) admitted(ctx context.Context, plan *engine.Plan, warnings []
 	rows := p.report.describeRows(plan)
 	result := &Result{
 		Instance: instance, Plan: plan, Seen: p.inventory.seen(), Cached: p.inventory.cached(), TakesOver: p.ownership.takesOverShared(rows),
-		Warnings: slices.Concat(warnings, p.skippedWarnings(plan), notValidWarnings(rows), describeWithheld(plan)),
+		TakesReleased: slices.ContainsFunc(rows, p.ownership.exposesReleased),
+		Warnings:      slices.Concat(warnings, p.skippedWarnings(plan), notValidWarnings(rows), describeWithheld(plan)),
 	}
 	if held := p.restore.findHold(ctx, plan); held != nil {
 		if p.scope.mode.listsChanges {

@@ -26,18 +26,15 @@ func (p *preflight) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 	if earlier == nil { // then data stays, as if nobody had asked
 		return
 	}
-	by := p.scope.request.causeOfUpdate()
-	if by == v1alpha1.CauseInstanceChanged && p.scope.request.ByDefaults {
-		by = v1alpha1.CauseReferenceChanged
-	}
 	for i, row := range p.inventory.rows {
 		if row.Name == "" || !mayLoseData(plan, row) {
 			continue
 		}
 		state := p.inventory.child(row.Key())
 		update := fate.Update{
-			By: by, Before: earlier.DemandFor(row), After: plan.DemandFor(row),
-			Destructive: row.Nested || state.replaces, HashBefore: plannedHash(earlier, row), HashAfter: plannedHash(plan, row),
+			By: p.scope.request.causeOfUpdate(), Before: earlier.DemandFor(row), After: plan.DemandFor(row),
+			Destructive: state.replaces || p.storesRequestIn(row), Kept: row.DeletionPolicy.Keeps() && row.HoldsData != v1alpha1.DataNone,
+			HashBefore: plannedHash(earlier, row), HashAfter: plannedHash(plan, row),
 		}
 		if state.live != nil {
 			update.HashLive = hashOf(state.live)
@@ -45,6 +42,21 @@ func (p *preflight) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 		fate.AfterUpdate(&p.inventory.rows[i], update)
 	}
 	p.planner.attributeToDependencies(plan)
+}
+
+// storesRequestIn says whether the dry run of a nested instance has shown a loss, or another outside name. Only then does the update pass
+// on a request: the real write may find more than the dry run could, and nobody has consented to that.
+func (p *preflight) storesRequestIn(row v1alpha1.ComposedResource) bool {
+	state, tried := p.inventory.child(row.Key()), p.inventory.observed[row.Key()]
+	if !row.Nested || state.live == nil || tried == nil {
+		return false
+	}
+	before, _ := engine.CompositionOf(state.live) // krop has written both
+	after, _ := engine.CompositionOf(tried)
+	stored := byChild(before.Resources)
+	return state.asked != "" || slices.ContainsFunc(after.Resources, func(inner v1alpha1.ComposedResource) bool {
+		return fate.HasNewRequest(stored[childOf(inner)], inner)
+	})
 }
 
 // sideEffects warns of the children that an update makes orphans of.
@@ -61,6 +73,7 @@ func (p *preflight) sideEffects(rows []v1alpha1.ComposedResource) (warnings []st
 		}
 	}
 	warn(v1alpha1.CauseDependencyExcluded, "the change switches off a resource that children with data read. They are kept as orphans, and are not updated until you undo it")
+	warn(v1alpha1.CauseNoConsent, "children with data leave the instance, and no consent can cover that. They are kept as orphans")
 	warn(v1alpha1.CauseReferenceChanged, "children with data leave the instance, and krop can't tell that this change asks for it. They are kept as orphans")
 	return warnings
 }

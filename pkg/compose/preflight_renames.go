@@ -51,9 +51,9 @@ func (p *preflight) attributeRename(node *engine.NodePlan, child engine.Child, e
 	switch before := nameguard.RenameIn(request.Program, earlier(), child.Key, p.inventory.child(child.Key).live); {
 	case before != nil && before.Hash == rename.Hash:
 		return nil
-	case request.causeOfUpdate() != v1alpha1.CauseInstanceChanged:
+	case !request.isAskedFor(), rename.Uninstalls && request.causeOfUpdate() != v1alpha1.CauseInstanceChanged:
 		return nobodyAsked(rename)
-	case fate.IsProtected(request.Instance):
+	case fate.IsProtected(request.Instance) && !rename.Uninstalls: // that takes a consent instead
 		return rejection.OtherData(fmt.Sprintf("this would change %s, and the instance is protected: keep the value, or end the protection first", rename))
 	default:
 		fate.RequestNames(row, rename.Hash)

@@ -47,7 +47,7 @@ func (p *preflight) judgeResize(ctx context.Context, set statefulSet, live volum
 	if progress.Refusal != nil && set.wanted.Exceeds(before()) {
 		return progress.Refusal
 	}
-	if p.scope.request.causeOfUpdate() != v1alpha1.CauseInstanceChanged { // such as a rollback of its parent
+	if !p.scope.request.isAskedFor() { // such as a rollback of its parent
 		return nil
 	}
 	return progress.Shrinkage(set.wanted, before)
@@ -55,10 +55,8 @@ func (p *preflight) judgeResize(ctx context.Context, set statefulSet, live volum
 
 // describeReplacement warns of a child with data that is replaced.
 func (p *preflight) describeReplacement(ctx context.Context, node *engine.NodePlan, key v1alpha1.ObjectKey, live *unstructured.Unstructured) string {
-	if set, hasClaims := volumes.Of(key, live); hasClaims {
-		if at, err := p.scope.plane(ctx, key.Target); err == nil && set.Outlive(ctx, at, live.GetUID()) {
-			return pass.Describe(node, key) + " is replaced, which ends its Pods. Its volume claims stay"
-		}
+	if p.scope.keepsClaims(ctx, key, live) {
+		return pass.Describe(node, key) + " is replaced, which ends its Pods. Its volume claims stay"
 	}
 	return pass.Describe(node, key) + " is replaced, which deletes its data"
 }

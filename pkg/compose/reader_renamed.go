@@ -21,10 +21,7 @@ import (
 // instance's data for an empty child. The search takes a list, so it needs a sign, such as lost data or a namesake's child.
 
 func mayHoldData(row v1alpha1.ComposedResource) bool {
-	if fate.IsLeaving(row) {
-		return false
-	}
-	return row.HoldsData != v1alpha1.DataNone || fate.IsUndeclared(row)
+	return !fate.IsLeaving(row) && row.HoldsData != v1alpha1.DataNone
 }
 
 // place is the same for all children of one kind in one namespace.
@@ -45,7 +42,7 @@ func (rd *reader) withRenamed(ctx context.Context, readings []reading) []reading
 		}
 		found, err := rd.newerBeside(ctx, data.row)
 		if err != nil && !plane.IsOutOfSight(err) { // a missing right must not keep the child from being created again
-			return asUnreadable(readings, err)
+			return rd.asUnreadable(readings, err)
 		}
 		searched.Insert(place(data.key))
 		renamed = append(renamed, found...)
@@ -53,10 +50,10 @@ func (rd *reader) withRenamed(ctx context.Context, readings []reading) []reading
 	return append(readings, renamed...)
 }
 
-// asUnreadable keeps a pass from writing data and lost children, and so from removing the sign that the next search needs.
-func asUnreadable(readings []reading, err error) []reading {
+// asUnreadable keeps a pass from writing data, and from removing the signs that the next search needs.
+func (rd *reader) asUnreadable(readings []reading, err error) []reading {
 	for i, r := range readings {
-		if r.isLost() || mayHoldData(r.row) {
+		if r.isLost() || mayHoldData(r.row) || rd.scope.request.showsSuccessor(r) {
 			readings[i] = reading{key: r.key, gvr: r.gvr, row: r.row, err: err}
 		}
 	}

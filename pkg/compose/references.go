@@ -2,9 +2,11 @@ package compose
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -14,6 +16,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/childcache"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 // lookup is what an external node refers to, and what was read of it.
@@ -115,7 +118,7 @@ func (rd *reader) readUnfiltered(ctx context.Context, l lookup) lookup {
 }
 
 // readConnection reads a connection Secret that a child controls also in a closed namespace. That namespace often has the controller's
-// own credentials, so nobody should have to open it. Any other object there is refused.
+// own credentials, so nobody should have to open it. Any other object there counts as absent, so that nobody can probe for names.
 func (rd *reader) readConnection(ctx context.Context, whole, guarded plane.Plane, named plane.Object) (*unstructured.Unstructured, error) {
 	secret, err := whole.Get(ctx, named)
 	if err != nil {
@@ -126,7 +129,11 @@ func (rd *reader) readConnection(ctx context.Context, whole, guarded plane.Plane
 			return secret, nil
 		}
 	}
-	return guarded.Get(ctx, named)
+	secret, err = guarded.Get(ctx, named)
+	if _, isClosed := errors.AsType[*sharedhost.ClosedError](err); isClosed {
+		return nil, apierrors.NewNotFound(named.GVR.GroupResource(), named.Name)
+	}
+	return secret, err
 }
 
 // isAbsent says whether an object that the instance refers to by name doesn't exist. An object whose kind isn't served doesn't

@@ -14,8 +14,8 @@ import (
 // Rejection says why an instance can't be composed as it is. It is a Status with all findings.
 type Rejection struct {
 	*apierrors.StatusError
-	// Local says that only something in the consumer's workspace is in the way, which the blueprint can't know: an existing object, or
-	// what somebody has to allow, such as a quota.
+	// Local says that only something in the consumer's workspace is in the way, which the blueprint can't know: an existing object,
+	// what somebody has to allow, such as a quota, or a protection.
 	Local bool
 	// HostGone says that the provider has given up the instance's host, so that trying again doesn't help.
 	HostGone bool

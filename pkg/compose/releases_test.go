@@ -1,6 +1,7 @@
 package compose_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/compose/rejection"
 )
 
@@ -52,8 +54,9 @@ func TestAReleaseIsOnlyUninstalledIfSomebodyAsks(t *testing.T) {
 	}
 	expect("releaseName", "other")
 	v1alpha1.Annotate(first.store.instance, v1alpha1.AnnotationProtected, "true")
-	if _, err := first.edit("third"); !apierrors.IsInvalid(err) {
-		t.Errorf("got %v for a protected instance", err)
+	uninstall := func() { first.change(map[string]any{"name": "third"}) }
+	if _, err := first.tries(uninstall, func(r *compose.Request) { r.Consumer = first.cluster }); !apierrors.HasStatusCause(err, v1alpha1.CauseTypeNeedsConsent) {
+		t.Errorf("got %v without a consent", err)
 	}
 	first.store.instance.SetAnnotations(nil)
 
@@ -74,4 +77,32 @@ func TestANewReleaseGetsNoClaimsOfAnotherConsumer(t *testing.T) {
 	f.composer.Neighbours = neighbourhood{claims: []v1alpha1.OrphanInstance{left}}
 	second.isRefused(rejection.ErrOthersClaims.Error())
 	first.manages("")
+}
+
+func TestAnotherChartInASourceUninstallsItsRelease(t *testing.T) {
+	const source = `
+  - id: source
+    target: provider
+    holdsData: true
+    template: {apiVersion: source.toolkit.fluxcd.io/v1, kind: OCIRepository, metadata: {name: chart, namespace: PROVIDER}, spec: {url: "oci://${schema.spec.name}"}}`
+	sourced := func(name, more string) string {
+		return strings.Replace(charted, `releaseName: "${schema.spec.name}"`, `releaseName: "${uniqueName}", chartRef: {name: "`+name+`"}`+more, 1)
+	}
+	f, _, _ := newReleases(t)
+	f.installKind(schema.GroupVersionKind{Group: "source.toolkit.fluxcd.io", Version: "v1", Kind: "OCIRepository"}, "Namespaced", "flux")
+	for more, want := range map[string]bool{"": true, ", upgrade: {chartNameChangeStrategy: InPlaceUpdate}": false} {
+		if warnings := fmt.Sprint(f.compile(sourced("elsewhere", more)).Warnings); strings.Contains(warnings, "InPlaceUpdate") != want {
+			t.Errorf("a source outside the blueprint, and %q: got the warnings %s", more, warnings)
+		}
+	}
+	f.program = f.compile(sourced("${source.metadata.name}", "") + source[1:])
+	f.program.Revision = 1 // a dry run without one is the preview of a blueprint
+	user := f.namesake("third")
+	user.manages("")
+	for name, asks := range map[string]bool{"mirror/tls": false, "mirror/other": true} {
+		_, err := user.tries(func() { user.change(map[string]any{"name": name}) }, func(r *compose.Request) { r.Consumer, r.DryRun = user.cluster, true })
+		if apierrors.HasStatusCause(err, v1alpha1.CauseTypeNeedsConsent) != asks {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
 }

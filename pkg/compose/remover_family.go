@@ -15,6 +15,22 @@ import (
 
 // This file gathers what deletion.Family needs to know, so that it can say which children stay because others do.
 
+// gather finds the facts about some children of a living instance. shared are those that hold for all of them.
+func (r *remover) gather(ctx context.Context, children []v1alpha1.ComposedResource, shared deletion.Facts) error {
+	r.known = make(map[v1alpha1.ObjectKey]deletion.Facts, len(children))
+	for _, row := range children {
+		facts, err := r.composer.stored().OfRow(ctx, r.request.instanceKey(), row, shared)
+		if err != nil {
+			return fmt.Errorf("reading nested instance %s: %w", row.Name, err)
+		}
+		r.known[row.Key()] = facts
+	}
+	if err := r.meetFamily(ctx, children, shared); err != nil {
+		return err
+	}
+	return r.noteOccupants(ctx, children)
+}
+
 // meetFamily is called before some children are removed. shared are the facts about data of which the remover knows no cause.
 func (r *remover) meetFamily(ctx context.Context, children []v1alpha1.ComposedResource, shared deletion.Facts) error {
 	children = slices.DeleteFunc(slices.Clone(children), func(row v1alpha1.ComposedResource) bool {

@@ -70,7 +70,11 @@ func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.Co
 	}
 	maps.Copy(wanted, marks)
 	losesOwner := row.Target == v1alpha1.TargetConsumer && !r.goesWithBinding(row) && len(bindingsOf(live)) > 0
-	if isTerminating(live) || maps.Equal(has, wanted) && !losesOwner {
+	// An orphan with assumed data may still have a sibling as its owner.
+	outlivesSiblings := !fate.InRow(row).MayHaveOwner() || row.State == v1alpha1.StateOrphaned
+	losesSibling := row.State == v1alpha1.StateOrphaned && slices.ContainsFunc(live.GetOwnerReferences(), isSiblingThatMayGo(inventory))
+	isUpToDate := maps.Equal(has, wanted) && !losesOwner && !losesSibling
+	if isTerminating(live) || isUpToDate {
 		return nil
 	}
 	out := live.DeepCopy()
@@ -78,7 +82,7 @@ func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.Co
 	if losesOwner {
 		out.SetOwnerReferences(slices.DeleteFunc(out.GetOwnerReferences(), engine.IsBinding))
 	}
-	if !fate.InRow(row).MayHaveOwner() {
+	if outlivesSiblings {
 		disownBySiblings(out, inventory)
 	}
 	if isOutdated {
@@ -89,11 +93,14 @@ func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.Co
 
 // disownBySiblings removes the owners of a child that krop may delete, since a garbage collector would delete the child with them.
 func disownBySiblings(child *unstructured.Unstructured, inventory []v1alpha1.ComposedResource) {
-	mayBeDeleted := func(owner metav1.OwnerReference) bool {
-		return slices.ContainsFunc(inventory, func(row v1alpha1.ComposedResource) bool { return row.UID == owner.UID && !row.DeletionPolicy.Keeps() })
+	if owners := child.GetOwnerReferences(); slices.ContainsFunc(owners, isSiblingThatMayGo(inventory)) {
+		child.SetOwnerReferences(slices.DeleteFunc(owners, isSiblingThatMayGo(inventory)))
 	}
-	if owners := child.GetOwnerReferences(); slices.ContainsFunc(owners, mayBeDeleted) {
-		child.SetOwnerReferences(slices.DeleteFunc(owners, mayBeDeleted))
+}
+
+func isSiblingThatMayGo(inventory []v1alpha1.ComposedResource) func(metav1.OwnerReference) bool {
+	return func(owner metav1.OwnerReference) bool {
+		return slices.ContainsFunc(inventory, func(row v1alpha1.ComposedResource) bool { return row.UID == owner.UID && !row.DeletionPolicy.Keeps() })
 	}
 }
 
@@ -121,5 +128,5 @@ var errOutdated = errors.New("outdated")
 // ChangesMarks says whether an update of an instance changes its protection or its data policy, which its children have as marks.
 func ChangesMarks(old, updated metav1.Object) bool {
 	return deletion.IsProtected(old) != deletion.IsProtected(updated) || fate.IsGuardedByParent(old) != fate.IsGuardedByParent(updated) ||
-		old.GetAnnotations()[v1alpha1.AnnotationDataPolicy] != updated.GetAnnotations()[v1alpha1.AnnotationDataPolicy]
+		fate.ChangesPolicy(old, updated)
 }

@@ -8,6 +8,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // IsNestedInstance says whether an instance is the child of another.
@@ -21,28 +22,48 @@ func rootOf(instance metav1.Object) string {
 	return cmp.Or(marks[v1alpha1.AnnotationRootInstance], marks[v1alpha1.AnnotationInstance])
 }
 
-// withLatePolicy passes a data policy on to a nested instance that is already being deleted. It is too late to keep that instance, but
-// its data may still exist. The result is nil if nothing changes.
-func (r Request) withLatePolicy(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-	if !row.Nested || !isTerminating(live) || !row.DeletionPolicy.Keeps() {
-		return nil
-	}
-	policy := r.Program.DataPolicyOf(r.Instance)
-	if !policy.Keeps() || v1alpha1.DeletionPolicy(live.GetAnnotations()[v1alpha1.AnnotationDataPolicy]).Keeps() {
+// withLatePolicy marks a nested instance that is already being deleted. It is too late to keep that instance, but its data may still
+// exist. The result is nil if nothing changes.
+func withLatePolicy(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+	if !row.Nested || !isTerminating(live) || !row.DeletionPolicy.Keeps() || fate.Marked(live).Policy.Keeps() {
 		return nil
 	}
 	passed := live.DeepCopy()
-	v1alpha1.Annotate(passed, v1alpha1.AnnotationDataPolicy, string(policy))
+	v1alpha1.Annotate(passed, v1alpha1.AnnotationDeletionPolicy, string(row.DeletionPolicy))
 	return passed
 }
 
-// causeOfUpdate is that of the parent, if this updates a nested instance without anybody having asked for it.
-func (r Request) causeOfUpdate() v1alpha1.Cause {
-	passed := v1alpha1.Cause(r.Instance.GetAnnotations()[v1alpha1.AnnotationCause])
-	if r.Before != nil && hashOf(r.Before) != hashOf(r.Instance) && (passed == v1alpha1.CauseRevisionChanged || passed == v1alpha1.CauseReferenceChanged) {
-		return passed
+// passedCause is what the parent says of an update of a nested instance. It is empty in the dry runs of the parent's own update. Only the
+// outermost instance takes a consent, so there is none for what others change in a nested one.
+func (r Request) passedCause() v1alpha1.Cause {
+	switch {
+	case r.Before == nil, !IsNestedInstance(r.Instance):
+		return ""
+	case hashOf(r.Before) == hashOf(r.Instance):
+		return v1alpha1.CauseNoConsent
+	default:
+		return v1alpha1.Cause(r.Instance.GetAnnotations()[v1alpha1.AnnotationCause])
 	}
-	return v1alpha1.CauseInstanceChanged
+}
+
+// causeOfUpdate is CauseInstanceChanged if the update may delete data, given a consent.
+func (r Request) causeOfUpdate() v1alpha1.Cause {
+	switch passed := r.passedCause(); passed {
+	case v1alpha1.CauseRevisionChanged, v1alpha1.CauseReferenceChanged, v1alpha1.CauseNoConsent:
+		return passed
+	default:
+		return v1alpha1.CauseInstanceChanged
+	}
+}
+
+// isAskedFor says whether somebody has asked for the update itself, with or without a consent.
+func (r Request) isAskedFor() bool {
+	return r.causeOfUpdate() == v1alpha1.CauseInstanceChanged || r.causeOfUpdate() == v1alpha1.CauseNoConsent
+}
+
+// followsParentsRevision says whether a provider's edit has led to the update of a nested instance.
+func (r Request) followsParentsRevision() bool {
+	return r.passedCause() == v1alpha1.CauseRevisionChanged || r.passedCause() == v1alpha1.CauseDataLossAllowed
 }
 
 // consentsFor returns the annotations that an instance passes on to children that may be instances themselves. Their user could not

@@ -8,12 +8,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/reservation"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 func (r Request) otherWriterOf(live *unstructured.Unstructured, row v1alpha1.ComposedResource) types.UID {
-	if live == nil {
+	if live == nil || isLeftOfDeleted(live, row) {
 		return ""
 	}
 	if writer := deletion.WriterOfUnsaved(live, r.Instance, r.instanceKey()); writer != "" && r.nobodyOrdered() {
@@ -22,13 +23,18 @@ func (r Request) otherWriterOf(live *unstructured.Unstructured, row v1alpha1.Com
 	return deletion.OtherWriterOfData(live, r.Instance, r.instanceKey(), row)
 }
 
+// isLeftOfDeleted says that a new instance has found a child whose deletion was asked for, and that only stays for another's data.
+func isLeftOfDeleted(live *unstructured.Unstructured, row v1alpha1.ComposedResource) bool {
+	return live != nil && row.UID == "" && reservation.IsGivenUp(live)
+}
+
 func (r Request) nobodyOrdered() bool { return r.isUnordered != nil && r.isUnordered() }
 
 // withOtherWritersFields gives the instance the fields of its namesakes, as the real apply does. Otherwise a dry run would keep those
 // that the plan no longer has.
 func (r Request) withOtherWritersFields(live *unstructured.Unstructured, row v1alpha1.ComposedResource) *unstructured.Unstructured {
 	isUnsaved := live != nil && deletion.WriterOfUnsaved(live, r.Instance, r.instanceKey()) != ""
-	if r.otherWriterOf(live, row) == "" && !isUnsaved {
+	if r.otherWriterOf(live, row) == "" && !isUnsaved && !isLeftOfDeleted(live, row) {
 		return live
 	}
 	entries := live.GetManagedFields()

@@ -97,7 +97,10 @@ func (rs *restore) turnsBack(state *childState, planned *attempt) bool {
 	live := state.live
 	if live != nil && rs.scope.request.isOlderThan(live) {
 		wasLeft := hashOf(live) == "" // by a release, a move or markLeft
-		return planned == nil || wasLeft || !keepsSafeguards(planned.child.Object, live) || rs.mayChangeContent(state, *planned)
+		if planned == nil || wasLeft || returnsToParent(rs.scope.request.Instance, live) {
+			return true
+		}
+		return !keepsSafeguards(planned.child.Object, live) || rs.mayChangeContent(state, *planned)
 	}
 	switch {
 	case planned == nil, rs.inventory.otherWriterOf(state) == "": // another writer's child is never pruned
@@ -118,6 +121,12 @@ func (rs *restore) mayChangeContent(state *childState, planned attempt) bool {
 		return true
 	}
 	return rs.scope.request.changesContent(state.live, tried, cmp.Or(rs.inventory.otherWriterOf(state), rs.scope.request.Instance.GetUID()))
+}
+
+// returnsToParent says that a parent has released the instance after the backup, and so has gone on with other data. The parent can't see
+// that itself, since its nested instance was restored with it.
+func returnsToParent(instance, newerChild metav1.Object) bool {
+	return rootOf(instance) != "" && newerChild.GetAnnotations()[v1alpha1.AnnotationRootInstance] == ""
 }
 
 // keepsSafeguards says whether a child would keep its protection, its policy and its mark of data.

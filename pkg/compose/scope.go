@@ -18,6 +18,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
 // scope is what one call is about: the request, and the facts that all stages share. It knows no child.
@@ -89,14 +90,43 @@ func (s *scope) allowsDataLoss(row v1alpha1.ComposedResource) bool {
 
 // withCause is the update of a nested instance with the annotation that says why it is made.
 func (s *scope) withCause(a attempt) *unstructured.Unstructured {
-	cause := v1alpha1.CauseReferenceChanged
 	hasOtherRevision := s.mode.isUpdate && engine.RevisionOf(s.request.Before) != s.request.Program.Revision
-	if s.movesRevision() || hasOtherRevision || s.request.causeOfUpdate() == v1alpha1.CauseRevisionChanged {
+	isOfRevision := s.movesRevision() || hasOtherRevision || s.request.followsParentsRevision()
+	cause := v1alpha1.CauseReferenceChanged
+	switch {
+	case isOfRevision:
 		cause = v1alpha1.CauseRevisionChanged
+	case s.mode.isWrite && s.request.isAskedFor():
+		cause = v1alpha1.CauseNoConsent
+	}
+	cause = fate.CauseOfWrite(a.row, a.hash(), cause)
+	if isOfRevision && cause == v1alpha1.CauseInstanceChanged { // a provider's consent, which yields to a protection
+		cause = v1alpha1.CauseDataLossAllowed
 	}
 	update := a.child.Object.DeepCopy()
-	v1alpha1.Annotate(update, v1alpha1.AnnotationCause, string(fate.CauseOfWrite(a.row, a.hash(), cause)))
+	v1alpha1.Annotate(update, v1alpha1.AnnotationCause, string(cause))
 	return update
+}
+
+// followsRevision says whether a provider's edit is what changes the children.
+func (s *scope) followsRevision() bool {
+	return s.movesRevision() || s.request.followsParentsRevision()
+}
+
+// asksNested says whether a dry run leaves out the cause, so that a nested instance says which consent its update needs. The cause is only
+// known after that.
+func (s *scope) asksNested() bool {
+	return s.mode.checksOnly && s.mode.isUpdate && !s.followsRevision()
+}
+
+// keepsClaims says whether a child is a StatefulSet whose volume claims are known to outlive it.
+func (s *scope) keepsClaims(ctx context.Context, key v1alpha1.ObjectKey, live *unstructured.Unstructured) bool {
+	set, hasClaims := volumes.Of(key, live)
+	if !hasClaims {
+		return false
+	}
+	at, err := s.plane(ctx, key.Target)
+	return err == nil && set.Outlive(ctx, at, live.GetUID())
 }
 
 func (s *scope) bindingUIDs() (uids []string) {

@@ -29,13 +29,14 @@ spec:
 func TestAWaitIsNoRequestAndHidesNone(t *testing.T) {
 	const awaited = "app.metadata.name == 'app' ? part : ''"
 	for name, c := range map[string]struct {
-		name            string
-		userDrops, kept bool
+		name      string
+		userDrops bool
+		keptFor   v1alpha1.Cause
 	}{
-		"the reference drops it":                     {name: "part", kept: true},
-		"the reference drops it, and the name waits": {name: awaited, kept: true},
+		"the reference drops it":                     {name: "part", keptFor: v1alpha1.CauseReferenceChanged},
+		"the reference drops it, and the name waits": {name: awaited, keptFor: v1alpha1.CauseNoConsent},
 		"the user drops it":                          {name: "part", userDrops: true},
-		"the user drops it, but the name waits":      {name: awaited, userDrops: true, kept: true},
+		"the user drops it, but the name waits":      {name: awaited, userDrops: true, keptFor: v1alpha1.CauseNoConsent},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, strings.Replace(behindAnApp, "NAME", c.name, 1), map[string]any{"version": "1", "disk": true})
@@ -51,8 +52,8 @@ func TestAWaitIsNoRequestAndHidesNone(t *testing.T) {
 				set("mode", `{"theirs":"0"}`)
 			}
 			set("app", `{"running":"2"}`)
-			if c.kept {
-				f.expectOrphaned("disk", v1alpha1.CauseReferenceChanged)
+			if c.keptFor != "" {
+				f.expectOrphaned("disk", c.keptFor)
 			} else {
 				f.expectConsumers("app", "mode")
 			}

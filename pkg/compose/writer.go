@@ -99,7 +99,7 @@ func (w *writer) apply(ctx context.Context, at plane.Plane, a attempt, live *uns
 		}
 	}
 	live = cmp.Or(a.node.WithLeftoverKeys(a.child.Object, live, options.FieldManager), live)
-	if engine.IsNested(live) && (!w.scope.mode.checksOnly || !w.scope.mode.isUpdate) { // the cause of an update is known after its dry runs
+	if engine.IsNested(live) && !w.scope.asksNested() {
 		a.child.Object = w.scope.withCause(a)
 	}
 	live, err = w.withInherited(a, live)

@@ -80,6 +80,6 @@ func (w *writer) replacer(ctx context.Context, node *engine.NodePlan, row v1alph
 	case decided.Kept == v1alpha1.KeptNotEmpty:
 		return r, rejection.Irreplaceable("the change would replace it, but it contains other children")
 	default:
-		return r, rejection.Irreplaceable(fmt.Sprintf("the change would replace it, but it holds data: that takes an update of the instance that changes nothing else, or a blueprint with the annotation %s", v1alpha1.AnnotationAllowDataLoss))
+		return r, rejection.Irreplaceable(fmt.Sprintf("the change would replace it, but it holds data: that takes an update of the outermost instance that changes nothing else, or an edit of the blueprint whose write also adds the id of the resource to the annotation %s", v1alpha1.AnnotationAllowDataLoss))
 	}
 }

@@ -76,14 +76,19 @@ func (s Stored) addInstance(ctx context.Context, to *Facts, key v1alpha1.Instanc
 }
 
 func (s Stored) addRow(ctx context.Context, to *Facts, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource, depth int) error {
-	to.Data = fate.Most(to.Data, fate.Listed(row, nil, nil).Class().Mark)
+	data := fate.Listed(row, nil, nil).Class().Mark
+	to.Data = fate.Most(to.Data, data)
+	isUnread := row.Nested && row.DeletionPolicy.Keeps()
+	if data != v1alpha1.DataNone && (row.Target != v1alpha1.TargetConsumer || isUnread) {
+		to.HasDataOutside = true
+	}
 	if s == nil || !row.Nested || row.DeletionPolicy.Keeps() {
 		return nil
 	}
 	key, nested, err := s(ctx, parent, row)
 	switch {
 	case errors.Is(err, ErrNotLoaded), depth > budget.Nesting.Default:
-		to.Data = v1alpha1.DataHeld
+		to.Data, to.HasDataOutside = v1alpha1.DataHeld, true
 		return nil
 	case nested == nil:
 		return err

@@ -31,10 +31,10 @@ func TestAParentHasTheDataAndTheProtectionOfItsNestedInstance(t *testing.T) {
 		isGone, fails bool
 	}{
 		"without data":       {nested: plain, want: Facts{Data: v1alpha1.DataNone}},
-		"with data":          {nested: with(v1alpha1.ComposedResource{HoldsData: v1alpha1.DataHeld}), want: Facts{Data: v1alpha1.DataHeld}},
+		"with data":          {nested: with(v1alpha1.ComposedResource{HoldsData: v1alpha1.DataHeld}), want: Facts{Data: v1alpha1.DataHeld, HasDataOutside: true}},
 		"protected":          {nested: protected, want: Facts{Data: v1alpha1.DataNone, Protected: true}},
-		"nested without end": {nested: parent, want: Facts{Data: v1alpha1.DataHeld}},
-		"not loaded":         {err: ErrNotLoaded, want: Facts{Data: v1alpha1.DataHeld}},
+		"nested without end": {nested: parent, want: Facts{Data: v1alpha1.DataHeld, HasDataOutside: true}},
+		"not loaded":         {err: ErrNotLoaded, want: Facts{Data: v1alpha1.DataHeld, HasDataOutside: true}},
 		"unreadable":         {err: errors.New("etcd is down"), want: Facts{Data: v1alpha1.DataNone}, fails: true},
 		"gone":               {want: Facts{Data: v1alpha1.DataNone}, isGone: true},
 	} {

@@ -101,6 +101,8 @@ type Neighbours interface {
 	// SetsWithLeftClaims returns the deleted StatefulSets, releases and operators' objects of a child's instance, or of an earlier one of its name, whose claims
 	// stay on the child's plane. Claims that go with their Namespace do not count.
 	SetsWithLeftClaims(ctx context.Context, beside Child) ([]v1alpha1.ObjectKey, error)
+	// HasOrphanedData says whether an earlier instance with the name of a child's has left data as an orphan on that child's plane.
+	HasOrphanedData(beside Child) bool
 	// Installed returns the workloads of a child that is a release; nil for any other. The instance gets a pass when they change.
 	Installed(ctx context.Context, child Child, live *unstructured.Unstructured) *readiness.Installed
 }
@@ -131,6 +133,9 @@ func (NoNeighbours) LeftClaims(Child) []v1alpha1.OrphanInstance { return nil }
 func (NoNeighbours) SetsWithLeftClaims(context.Context, Child) ([]v1alpha1.ObjectKey, error) {
 	return nil, nil
 }
+
+// HasOrphanedData implements Neighbours.
+func (NoNeighbours) HasOrphanedData(Child) bool { return false }
 
 // Installed implements Neighbours.
 func (NoNeighbours) Installed(context.Context, Child, *unstructured.Unstructured) *readiness.Installed {

@@ -29,6 +29,10 @@ type Facts struct {
 	Cause v1alpha1.Cause
 	// Data of an instance is the most that any of its children holds.
 	Data v1alpha1.DataMark
+	// HasDataOutside says that some data of an instance is not in its workspace, where kcp would delete it with the binding.
+	HasDataOutside bool
+	// HasParent says that an instance is the child of another.
+	HasParent bool
 	// Protected says that the instance is protected, or one that it is part of, or one that is part of it.
 	Protected bool
 	Policy    v1alpha1.DeletionPolicy
@@ -100,19 +104,21 @@ func Decide(f Facts) Decision {
 		f.BlueprintPaused = false
 		return f.remove()
 	case v1alpha1.CauseInstanceDeleted, v1alpha1.CauseInstanceChanged, v1alpha1.CauseBlueprintDeleted, v1alpha1.CauseNamespaceDeleted,
-		v1alpha1.CauseDataLossAllowed, v1alpha1.CauseOrphanDeleted, CauseSuperseded:
+		v1alpha1.CauseOrphanDeleted, CauseSuperseded:
 		return f.remove()
+	case v1alpha1.CauseDataLossAllowed: // the protection has come after the revision
+		return f.removeUnless(f.Protected && f.Data != v1alpha1.DataNone && !f.Policy.Keeps(), v1alpha1.KeptData)
 	case CauseUnlisted:
 		return f.removeUnless(f.Outdated || f.Protected, v1alpha1.KeptProtected)
 	case v1alpha1.CauseBindingDeleted:
-		return f.removeUnless(f.Protected, v1alpha1.KeptProtected)
+		return f.unbound()
 	case v1alpha1.CauseNamespaceReplaced:
 		return keep(v1alpha1.KeptOtherNamespace)
 	case v1alpha1.CauseStatefulSetDeleted:
 		return keep(v1alpha1.KeptData)
 	case v1alpha1.CauseInstanceMoved: // no policy releases data, since the Orphan keeps its Host
 		return f.removeUnless(f.Data != v1alpha1.DataNone, v1alpha1.KeptData)
-	case v1alpha1.CauseRevisionChanged, v1alpha1.CauseDependencyExcluded:
+	case v1alpha1.CauseRevisionChanged, v1alpha1.CauseDependencyExcluded, v1alpha1.CauseNoConsent:
 		return f.removeUnless(f.Data != v1alpha1.DataNone && !f.Policy.Keeps(), v1alpha1.KeptData)
 	case v1alpha1.CauseReferenceChanged:
 		return f.removeUnless(f.Data != v1alpha1.DataNone && f.Data != v1alpha1.DataAssumed && !f.Policy.Keeps(), v1alpha1.KeptData)
@@ -121,6 +127,21 @@ func Decide(f Facts) Decision {
 		return f.absent()
 	default:
 		return Decision{Verdict: Nothing}
+	}
+}
+
+// unbound decides about an instance whose binding was deleted. That names no data, and is also how a consumer changes a binding.
+func (f Facts) unbound() Decision {
+	decided := f.removeUnless(f.Protected, v1alpha1.KeptProtected)
+	switch {
+	case !decided.Removes(), !f.HasDataOutside:
+		return decided
+	case f.HasParent: // which may still be bound, and otherwise deletes it
+		return keep(v1alpha1.KeptData)
+	case !f.Expired:
+		return Decision{Verdict: Orphan}
+	default:
+		return decided
 	}
 }
 

@@ -25,7 +25,7 @@ func TestEachCauseHasItsRowOfTheTable(t *testing.T) {
 			v1alpha1.CauseProviderDeleted, v1alpha1.CauseDataLossAllowed, v1alpha1.CauseOrphanDeleted, CauseSuperseded,
 		}, false, [...]Verdict{Delete, Delete, Delete, Delete, Delete}},
 		{[]v1alpha1.Cause{v1alpha1.CauseBindingDeleted}, true, [...]Verdict{Delete, Delete, Delete, Delete, Orphan}},
-		{[]v1alpha1.Cause{v1alpha1.CauseRevisionChanged, v1alpha1.CauseDependencyExcluded, v1alpha1.CauseInstanceMoved}, true, [...]Verdict{Delete, Orphan, Orphan, Orphan, Delete}},
+		{[]v1alpha1.Cause{v1alpha1.CauseRevisionChanged, v1alpha1.CauseDependencyExcluded, v1alpha1.CauseNoConsent, v1alpha1.CauseInstanceMoved}, true, [...]Verdict{Delete, Orphan, Orphan, Orphan, Delete}},
 		{[]v1alpha1.Cause{v1alpha1.CauseReferenceChanged}, true, [...]Verdict{Delete, Delete, Orphan, Orphan, Delete}},
 		{[]v1alpha1.Cause{v1alpha1.CauseNamespaceReplaced, v1alpha1.CauseStatefulSetDeleted}, true, [...]Verdict{Orphan, Orphan, Orphan, Orphan, Orphan}},
 		{absences, false, [...]Verdict{Orphan, Orphan, Orphan, Orphan, Orphan}},
@@ -80,6 +80,29 @@ func TestOnlyWhatIsWorthSavingStaysWithoutItsLastStep(t *testing.T) {
 		c.facts.Cause, c.facts.Unsaved = v1alpha1.CauseInstanceDeleted, true
 		if got := Decide(c.facts); got != c.want {
 			t.Errorf("%+v: %+v, want %+v", c.facts, got, c.want)
+		}
+	}
+}
+
+func TestAProvidersConsentYieldsToAProtection(t *testing.T) {
+	if got := Decide(Facts{Cause: v1alpha1.CauseDataLossAllowed, Data: v1alpha1.DataHeld, Protected: true}); got != keep(v1alpha1.KeptData) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAnUnboundInstanceWithDataOutsideWaitsWholeForTheGracePeriod(t *testing.T) {
+	for _, data := range []v1alpha1.DataMark{v1alpha1.DataHeld, v1alpha1.DataNone} { // the instance, and its child without data
+		facts := Facts{Cause: v1alpha1.CauseBindingDeleted, Data: data, HasDataOutside: true}
+		if got := Decide(facts); got != (Decision{Verdict: Orphan}) {
+			t.Errorf("%+v: %+v, want an orphan that expires", facts, got)
+		}
+		facts.Expired = true
+		if Decide(facts).Verdict != Delete {
+			t.Errorf("%+v: it stays", facts)
+		}
+		facts.HasParent = true
+		if Decide(facts) != keep(v1alpha1.KeptData) {
+			t.Errorf("%+v: it goes without its parent", facts)
 		}
 	}
 }

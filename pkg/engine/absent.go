@@ -43,7 +43,7 @@ func (p *Plan) describeStaying(row *v1alpha1.ComposedResource, node *NodePlan) {
 // isStillNamed says whether a node is left out, but the update of a child that had it as optional is still to come. Until then, that child
 // may need it. Data is not held back: its cause is stored with the edit.
 func (p *Plan) isStillNamed(node *NodePlan) bool {
-	if node.Outcome != Ignored || HoldsData(node.Node) {
+	if node.Outcome != Ignored || node.showsData() {
 		return false
 	}
 	isOutdated := func(child Child) bool {

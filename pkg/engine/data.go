@@ -16,13 +16,12 @@ func (n *Node) Declared() *fate.Resource {
 	}
 	return &fate.Resource{
 		GroupResource: n.GVR.GroupResource(), HoldsData: n.Data, Policy: n.DeletionPolicy,
-		Stateful: n.Stateful, Exported: n.Origin.Name != "", Replaceable: n.UpdatePolicy.Replaces(),
+		Stateful: n.Stateful, Stateless: n.Stateless, Exported: n.Origin.Name != "", Replaceable: n.UpdatePolicy.Replaces(),
 	}
 }
 
 // HoldsData says whether a node's children hold data that is lost if they are deleted: what the author says or, if nothing is
-// said, whether they are of a kind that usually does. Kinds that come from an APIExport count, since they may be instances of
-// another blueprint with a volume of their own.
+// said, whether they are of a kind that may.
 func HoldsData(node *Node) bool { return DataMarkOf(node) != v1alpha1.DataNone }
 
 // DataMarkOf is HoldsData, and also says whether that is only assumed.
@@ -32,6 +31,9 @@ func DataMarkOf(node *Node) v1alpha1.DataMark {
 	}
 	return node.Declared().Data().Mark
 }
+
+// showsData is HoldsData, but not for a custom resource of which nothing is known.
+func (n *Node) showsData() bool { return HoldsData(n) && !n.Declared().IsUnknown() }
 
 // mayShowData says whether objects of the node can hold data although the blueprint doesn't show it.
 func (n *Node) mayShowData() bool { return !n.External && n.Declared().Data().IsOpen() }

@@ -42,7 +42,8 @@ type Risk int
 const (
 	// RiskNone says that the resource has the same objects as before.
 	RiskNone Risk = iota
-	// RiskExcluded says that it has the same objects, unless an includeWhen leaves it out. They may name other outside data.
+	// RiskExcluded says that it has the same objects, unless an includeWhen leaves it out. They may name other outside data,
+	// or run again.
 	RiskExcluded
 	// RiskReplaced says that it may have other objects.
 	RiskReplaced
@@ -64,7 +65,9 @@ func Risks(before, after Edition) map[v1alpha1.NodeID]Risk {
 	for i := range before.Nodes {
 		node := &before.Nodes[i]
 		next := after.node(node.ID)
-		if node.External || !HoldsData(node) && !node.mayShowData() && (next == nil || !HoldsData(next)) {
+		mayHoldData := HoldsData(node) || node.mayShowData()
+		willMatter := next != nil && (HoldsData(next) || next.Overwrites)
+		if node.External || (!mayHoldData && !willMatter) {
 			continue
 		}
 		risk := RiskReplaced
@@ -139,7 +142,7 @@ func (e edit) risk(id v1alpha1.NodeID, had, has sets.Set[v1alpha1.NodeID]) Risk 
 	if read.mayRename(identityOf(is)) {
 		return RiskReplaced
 	}
-	if read.mayRenameData(was, is) {
+	if read.mayRenameData(was, is) || read.mayRepeat(was, is) {
 		return RiskExcluded
 	}
 	fulfilled := e.before.conditions(was) // or there would be no object
@@ -240,4 +243,12 @@ func (p *Plan) Includes(id v1alpha1.NodeID) bool {
 	}
 	ignored, err := p.evaluation.Ignored(id)
 	return !ignored && err == nil
+}
+
+// RunsOf returns the children in an inventory that may overwrite data if a program runs them again.
+func RunsOf(rows []v1alpha1.ComposedResource, program *Program) []v1alpha1.ComposedResource {
+	return slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool {
+		node := program.NodeOf(row.ID, row.Key().GroupResource)
+		return node == nil || !node.Overwrites || !HasSucceeded(row)
+	})
 }

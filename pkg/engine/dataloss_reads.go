@@ -134,3 +134,11 @@ func isPlain(schema *apiextensionsv1.JSONSchemaProps) bool {
 		return schema.Type != "" && schema.Type != "object"
 	}
 }
+
+// mayRepeat says whether the runs of a resource with Overwrites may get another template.
+func (r reads) mayRepeat(was, is *v1alpha1.Resource) bool {
+	if !r.after.node(v1alpha1.NodeID(is.ID)).Overwrites {
+		return false
+	}
+	return !equality.Semantic.DeepEqual(was.Template, is.Template) || r.mayDiffer(string(is.Template.Raw))
+}

@@ -27,7 +27,7 @@ func (p *Program) DataPolicyOf(instance *unstructured.Unstructured) v1alpha1.Del
 }
 
 func (p *Program) safeguardsOf(instance *unstructured.Unstructured) fate.Instance {
-	safeguards := fate.InstanceOf(instance, p.DataPolicies()[0])
+	safeguards := fate.InstanceOf(instance, p.DataPolicies())
 	safeguards.StepFailed = hasFailedStep(instance)
 	return safeguards
 }

@@ -43,13 +43,13 @@ func TestTheNoDataOfAnEarlierReleaseIsJudgedAgain(t *testing.T) {
 	}
 }
 
-func TestAuthorsAreWarnedOfUnknownDataAndOfAPolicyThatKeepsNothing(t *testing.T) {
+func TestAuthorsAreWarnedOfAPolicyThatKeepsNothing(t *testing.T) {
 	custom := schema.GroupVersionResource{Group: "example.org", Resource: "engines"}
 	for name, c := range map[string]struct {
 		node engine.Node
 		want string
 	}{
-		"no sign":        {engine.Node{GVR: custom}, "spec.resources"},
+		"no sign":        {engine.Node{GVR: custom}, ""},
 		"a sign":         {engine.Node{GVR: custom, Stateful: true}, ""},
 		"from an export": {engine.Node{GVR: custom, Origin: v1alpha1.ExportKey{Name: "engines"}}, ""},
 		"declared":       {engine.Node{GVR: custom, Data: new(false)}, "spec.dataPolicy"},

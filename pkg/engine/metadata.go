@@ -65,7 +65,7 @@ func (p *planner) keepsOwner(node *NodePlan, child v1alpha1.ObjectKey, owner met
 // MayBeOwnedBy says whether the children may go together with an object of another node. Whether data goes is for krop's rule to
 // decide, and not a side effect of deleting another object.
 func (n *Node) MayBeOwnedBy(owner *Node) bool {
-	outlives := HoldsData(n) || n.DeletionPolicy.Keeps() || fate.IsContainer(n.GVR.GroupResource())
+	outlives := n.showsData() || n.DeletionPolicy.Keeps() || fate.IsContainer(n.GVR.GroupResource())
 	return !outlives && owner.UpdatePolicy != v1alpha1.UpdateRunOnce
 }
 

@@ -8,32 +8,15 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
-	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 // openQuestions returns at most one warning, with all that neither the author nor the table of known kinds says about custom kinds.
 func (p *Program) openQuestions() []Warning {
-	questions := slices.DeleteFunc([]string{p.dataQuestion(), p.namesQuestion(), p.dataNamesQuestion(), p.readinessQuestion()}, func(question string) bool { return question == "" })
+	questions := slices.DeleteFunc([]string{p.namesQuestion(), p.dataNamesQuestion(), p.readinessQuestion()}, func(question string) bool { return question == "" })
 	if len(questions) == 0 {
 		return nil
 	}
 	return []Warning{{Field: "spec.resources", Message: strings.Join(questions, "; ")}}
-}
-
-func (p *Program) dataQuestion() string {
-	var open []string
-	for _, node := range p.Nodes {
-		isAsked := node.mayShowData() && node.Target != v1alpha1.TargetConsumer
-		isAnswered := HoldsData(&node) || node.DeletionPolicy.Keeps() || node.UpdatePolicy.Replaces() || knownkinds.HoldsNoData(node.GVK)
-		if isAsked && !isAnswered {
-			open = append(open, node.idAndKind())
-		}
-	}
-	if len(open) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("set holdsData to true or false for %s: krop sees no sign of data in the kind, so an edit of the blueprint may delete such objects",
-		Truncated(strings.Join(open, ", ")))
 }
 
 func (p *Program) namesQuestion() string {

@@ -132,6 +132,13 @@ type Node struct {
 	Naming v1alpha1.Naming
 	// Stateful says that the kind is a custom one whose definition has a sign of state.
 	Stateful bool
+	// Stateless says that the table of known kinds denies data in the kind.
+	Stateless bool
+	// Overwrites says that the children are runs that nothing waits for, such as a restore. To repeat one may overwrite data. A run that others
+	// wait for, such as a migration, is made to be repeated.
+	Overwrites bool
+	// Identity has the values of a child whose change uninstalls a release; nil if there are none.
+	Identity *knownkinds.Identity
 	// Isolated says that the node's objects are in isolated namespaces of the consumer, or are such namespaces.
 	Isolated bool
 	// Composed says that the node is produced by a pipeline with a composite. Its children have the names that functions choose.

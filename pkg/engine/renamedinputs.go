@@ -30,7 +30,8 @@ func (p *Plan) keptForWorkloads(rows []v1alpha1.ComposedResource, wanted map[v1a
 	type generations struct{ of, awaited v1alpha1.NodeID }
 	var renamed map[generations][]v1alpha1.ObjectKey
 	for _, row := range rows {
-		if row.UID == "" || wanted[row.Key()] || !p.wouldBeDeleted(row) {
+		// Without a UID it may exist too, if krop has crashed after the write.
+		if row.Name == "" || wanted[row.Key()] || !p.wouldBeDeleted(row) {
 			continue
 		}
 		group := generations{of: v1alpha1.NodeID(row.ID), awaited: p.awaitedBy(row)}
@@ -58,7 +59,8 @@ func (p *Plan) keptForWorkloads(rows []v1alpha1.ComposedResource, wanted map[v1a
 func (p *Plan) wouldBeDeleted(row v1alpha1.ComposedResource) bool {
 	live := p.observed[row.Key()]
 	isGoing := fate.IsLeaving(row) || (live != nil && live.GetDeletionTimestamp() != nil)
-	return row.HoldsData == v1alpha1.DataNone && !row.DeletionPolicy.Keeps() && !isGoing
+	showsData := fate.Most(row.HoldsData) == v1alpha1.DataHeld || (row.Nested && row.HoldsData != v1alpha1.DataNone)
+	return !showsData && !row.DeletionPolicy.Keeps() && !isGoing
 }
 
 // awaitedBy is the workload for whose rollout such a child stays; empty if there is none.

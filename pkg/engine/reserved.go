@@ -63,8 +63,8 @@ func identityFields(node *Node) (fields []knownkinds.Path) {
 	for _, rule := range node.DataNames {
 		fields = append(fields, rule.IdentityFields()...)
 	}
-	if release := knownkinds.ReleaseOf(node.GVR.GroupResource()); release != nil {
-		fields = append(fields, release.IdentityFields...)
+	if node.Identity != nil {
+		fields = append(fields, node.Identity.Fields...)
 	}
 	return fields
 }

@@ -198,3 +198,40 @@ func WithoutRunFinalizer(child *unstructured.Unstructured) *unstructured.Unstruc
 	}
 	return out
 }
+
+// Repetition says whether a plan makes a run again that has succeeded.
+type Repetition int
+
+// The values of Repetition.
+const (
+	RepeatsNot Repetition = iota
+	// MayRepeat is for a resource that can't be rendered yet.
+	MayRepeat
+	Repeats
+)
+
+// HasSucceeded says whether the row's child is a run that has ended well.
+func HasSucceeded(row v1alpha1.ComposedResource) bool {
+	return row.RunResult != "" && row.State == v1alpha1.StateReady
+}
+
+// RepeatsRun is only about the runs of nodes with Overwrites.
+func (p *Plan) RepeatsRun(row v1alpha1.ComposedResource) Repetition {
+	node := writer(p, row)
+	if node == nil || !node.Overwrites || !HasSucceeded(row) {
+		return RepeatsNot
+	}
+	if node.undecided() {
+		return MayRepeat
+	}
+	for _, child := range node.Children {
+		isSame := child.Key == row.Key()
+		if isSame && child.Run.Hash != row.RunHash {
+			return Repeats
+		}
+		if !isSame && !node.Collection { // under another name
+			return Repeats
+		}
+	}
+	return RepeatsNot
+}

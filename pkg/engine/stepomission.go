@@ -137,7 +137,7 @@ func (o stepOmission) resources() (all []fate.StepResource) {
 // resource adds the rows to what the revision says, since a child may show data that its kind does not.
 func (o stepOmission) resource(node *NodePlan) fate.StepResource {
 	dataOf := func(data fate.Data) fate.StepData {
-		return fate.StepDataOf(data, node.GVK, node.GVR.GroupResource(), len(node.Generated) > 0)
+		return fate.StepDataOf(data, *node.Declared(), len(node.Generated) > 0)
 	}
 	found := fate.StepResource{Data: dataOf(node.class().Data), IsRead: slices.Contains(o.inputs, node.ID), IsKept: true}
 	for _, row := range o.planned.rowsOf(node.ID) {

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
@@ -55,17 +56,18 @@ func (r *reconciler) review(ctx context.Context, instance *unstructured.Unstruct
 	if err != nil {
 		return facts, fmt.Errorf("reading nested instances: %w", err)
 	}
-	if r.unwanted == v1alpha1.CauseBindingDeleted && !facts.Protected && instance.GetDeletionTimestamp() == nil { // it would go at once
+	if r.unwanted == v1alpha1.CauseBindingDeleted && !facts.Protected && instance.GetDeletionTimestamp() == nil { // it may go at once
 		if facts.Protected, err = config.Usages.Protects(ctx, instance); err != nil {
 			return facts, err
 		}
 	}
 	for _, child := range config.Orphans.ChildrenOf(instance.GetUID()) { // they would go with the instance
 		if orphan.IsUnlisted(child) && child.Kept != "" {
-			facts.Data = v1alpha1.DataHeld
+			facts.Data, facts.HasDataOutside = v1alpha1.DataHeld, true
 		}
 	}
 	facts.Cause, facts.BlueprintPaused, facts.InstancePaused = r.unwanted, config.IsPaused(r.key.Export), v1alpha1.PausedBy(instance) != ""
+	facts.HasParent = compose.IsNestedInstance(instance)
 	grace := config.OrphanGracePeriod
 	switch r.unwanted {
 	case v1alpha1.CauseProviderAbsent:
@@ -157,7 +159,7 @@ func (r *reconciler) confirm(ctx context.Context, facts deletion.Facts) error {
 		holders, unknown, _ := config.Bindings.LastingAmong(ctx, r.key.Export, sets.New(r.key.Cluster))
 		_, holds := holders[r.key.Cluster]
 		confirmed = !holds && len(unknown) == 0
-	case isAboutBinding(r.unwanted) && facts.Cause != v1alpha1.CauseBindingDeleted:
+	case isAboutBinding(r.unwanted) && (facts.Cause != v1alpha1.CauseBindingDeleted || facts.Expired):
 		holders, known := config.Bindings.Holders(ctx, r.key.Export)
 		confirmed = known && !holders.Has(r.key.Cluster)
 	}

@@ -2,6 +2,7 @@ package gc
 
 import (
 	"context"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -9,6 +10,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry/orphan"
 )
 
@@ -18,9 +20,14 @@ import (
 func (n *neighbours) SetsWithLeftClaims(ctx context.Context, beside deletion.Child) ([]v1alpha1.ObjectKey, error) {
 	byNamespace := map[string][]v1alpha1.ObjectKey{}
 	for _, record := range n.controller.config.Orphans.Unlisted(beside.Instance.Export, beside.Instance.Cluster) {
-		isOfName := record.Instance.Namespace == beside.Instance.Namespace && record.Instance.Name == beside.Instance.Name
-		isOnPlane := record.Child.Target == beside.Target && record.Child.Host == beside.Host
-		if record.Cause == v1alpha1.CauseStatefulSetDeleted && isOfName && isOnPlane {
+		if record.Cause != v1alpha1.CauseStatefulSetDeleted || !isBeside(record, beside) {
+			continue
+		}
+		isLeft, err := n.isLeft(ctx, record)
+		if err != nil {
+			return nil, err
+		}
+		if isLeft {
 			byNamespace[record.Child.Namespace] = append(byNamespace[record.Child.Namespace], orphan.LeftBy(record))
 		}
 	}
@@ -37,6 +44,42 @@ func (n *neighbours) SetsWithLeftClaims(ctx context.Context, beside deletion.Chi
 		}
 	}
 	return staying.UnsortedList(), nil
+}
+
+// isBeside says whether an orphan is of an instance with the name of a child's, and on that child's plane.
+func isBeside(record v1alpha1.OrphanSpec, child deletion.Child) bool {
+	isOfName := record.Instance.Namespace == child.Instance.Namespace && record.Instance.Name == child.Instance.Name
+	return isOfName && record.Child.Target == child.Target && record.Child.Host == child.Host
+}
+
+// HasOrphanedData implements deletion.Neighbours. What a move has left is older than the data that has moved on.
+func (n *neighbours) HasOrphanedData(beside deletion.Child) bool {
+	return slices.ContainsFunc(n.controller.config.Orphans.Unlisted(beside.Instance.Export, beside.Instance.Cluster), func(record v1alpha1.OrphanSpec) bool {
+		isData := record.Kept == v1alpha1.KeptData || record.Kept == v1alpha1.KeptProtected
+		return isData && record.Cause != v1alpha1.CauseInstanceMoved && isBeside(record, beside)
+	})
+}
+
+// isLeft reads a claim that a release has made itself: most are deleted with it, and the sweep may not have forgotten them yet.
+func (n *neighbours) isLeft(ctx context.Context, record v1alpha1.OrphanSpec) (bool, error) {
+	if record.Child.StatefulSet != "" {
+		return true, nil
+	}
+	c := candidateOfRecord(record)
+	at, err := n.planeOf(ctx, c.located())
+	if err != nil {
+		return false, err
+	}
+	switch claim, err := at.Get(ctx, c.object); {
+	case plane.IsGone(err):
+		return false, nil
+	case plane.IsOutOfSight(err):
+		return true, nil
+	case err != nil:
+		return false, err
+	default:
+		return claim.GetDeletionTimestamp() == nil, nil
+	}
 }
 
 // isAboutToGo says whether a container is the child of an instance that is going to delete it.

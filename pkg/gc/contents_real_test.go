@@ -21,7 +21,7 @@ import (
 
 func TestANamespaceAndADefinitionAreSearchedForDataWithoutAnInstance(t *testing.T) {
 	w := newWorld(t)
-	w.publish(w.compile(serverNode + "    holdsData: true\n"))
+	w.publish(w.compile(strings.Replace(serverNode, "holdsData: false", "holdsData: true", 1)))
 	w.create("lost", map[string]any{"size": int64(1)})
 	w.delete("lost")
 	if err := w.served.Records.Finalize(t.Context(), w.get("lost")); err != nil {
@@ -51,7 +51,7 @@ func TestANamespaceIsSearchedForReleasedDataOnEachPlane(t *testing.T) {
 	for _, target := range []v1alpha1.Target{v1alpha1.TargetConsumer, v1alpha1.TargetProvider, v1alpha1.TargetHost} {
 		t.Run(string(target), func(t *testing.T) {
 			w := newWorld(t)
-			w.publish(w.compile(strings.Replace(serverNode, "provider", string(target), 1) + "    holdsData: true\n"))
+			w.publish(w.compile(strings.NewReplacer("target: provider", "target: "+string(target), "holdsData: false", "holdsData: true").Replace(serverNode)))
 			idle := gc.NewInstanceController(gc.InstanceConfig{Composer: w.composer, Planes: w.planes})
 			idle.Serve(export, w.served.Programs, w.served.Records)
 			at := must(w.planes.For(t.Context(), target, export, consumer))(t)

@@ -227,6 +227,7 @@ spec:
 const serverNode = `
   - id: server
     target: provider
+    holdsData: false
     template:
       apiVersion: infra.example.org/v1
       kind: Server

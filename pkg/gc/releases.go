@@ -38,7 +38,8 @@ func (n *neighbours) Installed(ctx context.Context, child deletion.Child, live *
 	return n.controller.releases.Installed(ctx, at, r)
 }
 
-// claimsLeftByRelease are those of its StatefulSets, and those that it keeps itself.
+// claimsLeftByRelease are those of its StatefulSets, and all its own. Flux has many reasons to leave one, and
+// checkClaim forgets those that go.
 func claimsLeftByRelease(ctx context.Context, at plane.Plane, r release.Release) (left []leftClaim, _ error) {
 	statefulSets, err := r.List(ctx, at, release.StatefulSets)
 	if err != nil {
@@ -50,7 +51,7 @@ func claimsLeftByRelease(ctx context.Context, at plane.Plane, r release.Release)
 	claims, err := r.List(ctx, at, volumes.Resource)
 	for _, claim := range claims {
 		isListed := slices.ContainsFunc(left, func(other leftClaim) bool { return other.GetUID() == claim.GetUID() })
-		if r.Keeps(claim) && !isListed {
+		if !isListed {
 			left = append(left, leftClaim{Unstructured: claim})
 		}
 	}

@@ -26,8 +26,8 @@ func leaveClaimOfRelease(t *testing.T) (s *stepped, wiki deletion.Child) {
 		return object
 	}
 	installed(release.StatefulSets, "db").Object["spec"] = map[string]any{"volumeClaimTemplates": []any{map[string]any{"metadata": map[string]any{"name": "data"}}}}
-	installed(volumeClaims, "uploads").SetAnnotations(map[string]string{"helm.sh/resource-policy": "keep"})
-	installed(volumeClaims, "cache")
+	installed(volumeClaims, "uploads")
+	cache := installed(volumeClaims, "cache")
 	s.addObject(volumeClaims, "default", "data-db-0")
 	live := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": helmReleases.GroupVersion().String(), "kind": "HelmRelease", "metadata": map[string]any{"namespace": "default", "name": "wiki", "uid": "wiki"},
@@ -35,7 +35,7 @@ func leaveClaimOfRelease(t *testing.T) (s *stepped, wiki deletion.Child) {
 	key := v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: helmReleases.GroupResource(), Namespace: "default", Name: "wiki"}
 	wiki = deletion.Child{ObjectKey: key, Instance: steppedKey, InstanceUID: "gone"}
 	s.must(s.Neighbours().RecordClaims(t.Context(), wiki, live))
-	s.wantOrphan("cache", "", "")
+	delete(s.shared.objects, placeOf(volumeClaims, cache)) // Flux deletes this one, and leaves the other
 	return s, wiki
 }
 

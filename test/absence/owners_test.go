@@ -97,7 +97,10 @@ func TestAUsageWithoutAUserOutlivesTheBinding(t *testing.T) {
 	kept := s.children().without("ended-*", "used-*")
 
 	s.kubectl(s.consumer, "delete", "apibinding/crates")
-	s.awaitOrphans("early BindingDeleted Protected", "late BindingDeleted Protected", "paused BindingDeleted Protected")
+	protected := []string{"early BindingDeleted Protected", "late BindingDeleted Protected", "paused BindingDeleted Protected"}
+	s.awaitOrphans("early BindingDeleted Protected", "ended BindingDeleted", "late BindingDeleted Protected", "paused BindingDeleted Protected", "used BindingDeleted")
+	whileDown(t, func() {}, "--orphan-grace-period=1s")
+	s.awaitOrphans(protected...)
 	s.awaitChildren(kept)
 
 	// The end of a Usage counts only once the API is bound again.

@@ -89,7 +89,7 @@ func TestInstancesTakeTheirChildrenBackAfterTheVolumeWasLostAndWhenItIsBack(t *t
 
 	whileDown(t, restore)
 	s.applyCrate("a", "", "extra: [more]")
-	s.applyCrate("a", "", "")
+	s.applyCrate("a", v1alpha1.AnnotationAllowDataLossOnce+": extras", "")
 	s.awaitChildren(before)
 	s.awaitOrphans()
 }

@@ -178,6 +178,8 @@ func TestAnAdoptionRemovesNothingUnconfirmed(t *testing.T) {
 	s.local.awaitGone(s.local.stores, "a")
 	must(t, s.local.create("a", ""))
 	s.answer(s.local.awaitStore("a", needsConfirmation), krop.ConditionStalled)
+	contains(t, s.local.awaitStore("a", condition(krop.ConditionSynced, "False/Rejected")), "this change deletes data")
+	s.local.annotate("a", krop.AnnotationAllowDataLoss, "disks")
 	s.remote.awaitGone(api.ConfigMaps, "a-two")
 }
 

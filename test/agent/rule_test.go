@@ -25,7 +25,6 @@ const (
 	resultDeleted  = "deleted"
 	resultOrphan   = "orphan"
 	resultNothing  = "nothing is deleted"
-	resultData     = "only the data stays"
 	resultReleased = "the data is released"
 	resultSame     = "same result"
 )
@@ -43,8 +42,8 @@ func ruleRows(t *testing.T) (rows []ruleRow) {
 	return rows
 }
 
-// movedRow needs two hosts, which only the bed of test/hosts has.
-const movedRow = "The provider [moves the instance]"
+// failingRow needs planes that fail, which test/histories has.
+const failingRow = "A read fails"
 
 func TestEachRowOfTheDeletionRuleHasACase(t *testing.T) {
 	rows := ruleRows(t)
@@ -54,7 +53,7 @@ func TestEachRowOfTheDeletionRuleHasACase(t *testing.T) {
 		}
 	}
 	for _, row := range rows {
-		if !strings.HasPrefix(row.event, movedRow) && !slices.ContainsFunc(ruleCases, func(c ruleCase) bool { return c.isFor(row) }) {
+		if !strings.HasPrefix(row.event, failingRow) && !slices.ContainsFunc(ruleCases, func(c ruleCase) bool { return c.isFor(row) }) {
 			t.Errorf("no case runs %q through the agent", row.event)
 		}
 	}
@@ -101,14 +100,12 @@ func (s ruleScene) run(c ruleCase, row ruleRow) {
 	if c.prepare != nil {
 		c.prepare(s)
 	}
-	plain, data := row.plain, cmp.Or(c.data, row.data)
+	plain, data := cmp.Or(c.plain, row.plain), cmp.Or(c.data, row.data)
 	want := map[*unstructured.Unstructured]string{s.child("ordinary", "plain"): plain, s.child("ordinary", "disk"): data}
 	switch protected := cmp.Or(c.protected, row.protected); protected {
 	case resultSame:
 	case resultReleased:
 		data = resultNothing
-	case resultData:
-		data = resultOrphan
 	default:
 		plain, data = protected, protected
 	}

@@ -21,50 +21,50 @@ type ruleCase struct {
 	row             string
 	changesAPI      bool
 	prepare, happen func(ruleScene)
-	// data and protected replace the results in the row.
-	data, protected string
+	// These replace the results in the row.
+	plain, data, protected string
 }
 
 func (c ruleCase) isFor(row ruleRow) bool { return strings.HasPrefix(row.event, c.row) }
 
 var ruleCases = []ruleCase{
 	{name: "deleted", row: "The user deletes the instance", happen: ruleScene.deleteBoth},
-	{name: "held", row: "The user deletes an instance that is [held", prepare: ruleScene.holdBoth, happen: ruleScene.deleteBoth},
-	{name: "changed", row: "The user's change", happen: func(s ruleScene) { s.editBoth("wanted: false") }},
-	{name: "excluded", row: "The user switches off", happen: func(s ruleScene) {
+	{name: "held", row: "The user deletes the instance", data: resultOrphan, prepare: ruleScene.holdBoth, happen: ruleScene.deleteBoth},
+	{name: "changed", row: "The user's change", data: resultDeleted, happen: ruleScene.dropBoth},
+	{name: "excluded", row: "The child leaves as a", happen: func(s ruleScene) {
 		for _, name := range ruleInstances {
 			output, err := s.local.apply(name, "base: false")
 			must(s.t, err)
 			contains(s.t, output.Stderr, "kept as orphans")
 		}
 	}},
-	{name: "read", row: "An object that the instance reads", happen: func(s ruleScene) {
+	{name: "read", row: "The child leaves as a", happen: func(s ruleScene) {
 		for _, name := range ruleInstances {
 			must(s.t, s.remote.patch(api.ConfigMaps, name+"-input", "data: {names: b}"))
 		}
 	}},
 	{
-		name: "revised", row: "Another revision", changesAPI: true,
+		name: "revised", row: "The child leaves as a", changesAPI: true, protected: resultNothing,
 		prepare: func(s ruleScene) { // krop accepts the edit only while no instance has data
 			s.pinBoth(`"1"`)
-			s.editBoth("wanted: false")
+			s.dropBoth()
 			eventually(s.t, func() error { return s.dropChildren("") })
 			s.editBoth("wanted: true")
 		},
 		happen: func(s ruleScene) { s.pinBoth(krop.RevisionLatest) },
 	},
-	{name: "allowed", row: "Another revision", changesAPI: true, data: resultDeleted, happen: func(s ruleScene) {
+	{name: "allowed", row: "The provider's change", changesAPI: true, data: resultDeleted, protected: resultNothing, happen: func(s ruleScene) {
 		must(s.t, s.dropChildren(krop.AnnotationAllowDataLoss+": disk"))
 	}},
-	{name: "unbound", row: "krop sees the consumer's last APIBinding", changesAPI: true, happen: func(s ruleScene) {
+	{name: "unbound", row: "The consumer's last APIBinding", changesAPI: true, plain: resultOrphan, data: resultOrphan, happen: func(s ruleScene) {
 		s.remote.prints("delete", "apibinding", s.name)
 	}},
 	// docs/reference/differences.md has this result.
-	{name: "namespace", row: "krop sees the namespace", protected: resultNothing, happen: func(s ruleScene) {
+	{name: "namespace", row: "The namespace,", protected: resultNothing, happen: func(s ruleScene) {
 		must(s.t, s.local.delete(api.Namespaces, s.local.namespace))
 		s.local.awaitGone(api.Namespaces, s.local.namespace)
 	}},
-	{name: "forced", row: "The provider deletes the blueprint", changesAPI: true, happen: func(s ruleScene) {
+	{name: "forced", row: "The namespace,", changesAPI: true, protected: resultReleased, happen: func(s ruleScene) {
 		s.provider.prints("annotate", "rgd", s.name, krop.AnnotationForceDelete+"=true")
 		s.provider.prints("delete", "rgd", s.name, "--timeout="+patience.String())
 	}},
@@ -85,6 +85,16 @@ func (s ruleScene) editBoth(spec string) {
 	for _, name := range ruleInstances {
 		must(s.t, s.local.edit(name, spec))
 		s.local.awaitStore(name, isReady)
+	}
+}
+
+func (s ruleScene) dropBoth() {
+	for _, name := range ruleInstances {
+		if err := s.local.edit(name, "wanted: false"); !apierrors.IsForbidden(err) {
+			s.t.Fatalf("got %v without a consent", err)
+		}
+		must(s.t, s.local.patch(s.local.stores, name, "{spec: {wanted: false}, metadata: {annotations: {"+krop.AnnotationAllowDataLossOnce+": disk}}}"))
+		s.local.awaitStore(name, isReady, annotation(krop.AnnotationAllowDataLossOnce, nil))
 	}
 }
 

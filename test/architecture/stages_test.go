@@ -14,7 +14,7 @@ import (
 
 // stages are the types of a call in pkg/compose, by level. Each may use only those of earlier levels. docs/architecture.md draws them.
 var stages = [][]string{
-	{"scope"}, {"inventory"}, {"reader", "ownership", "delays"}, {"report", "writer"}, {"planner", "restore"},
+	{"scope"}, {"inventory"}, {"reader", "ownership", "delays", "dataguard"}, {"report", "writer"}, {"planner", "restore"},
 	{"work"}, {"laststeps"}, {"preflight", "applier"},
 }
 

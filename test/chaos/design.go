@@ -220,7 +220,7 @@ func (d design) object() map[string]any {
 	metadata := map[string]any{"name": blueprint}
 	if d.lossy {
 		ids := append([]string{"first", "second", "third"}, extras...)
-		metadata["annotations"] = map[string]any{v1alpha1.AnnotationAllowDataLoss: strings.Join(ids, ",")}
+		metadata["annotations"] = map[string]any{v1alpha1.AnnotationAllowDataLossOnce: strings.Join(ids, ",")}
 	}
 	return map[string]any{
 		"apiVersion": "krop.opendefense.cloud/v1alpha1", "kind": "ResourceGraphDefinition", "metadata": metadata,

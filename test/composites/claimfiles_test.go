@@ -1,6 +1,9 @@
 package composites
 
-import "testing"
+import (
+	"regexp"
+	"testing"
+)
 
 // importMemos returns a blueprint with one Composition for each colour.
 func importMemos(provider terminal, group string, colours ...string) string {
@@ -48,8 +51,8 @@ func TestAnInstanceThatAnEditLeavesWithoutACompositionKeepsItsChildren(t *testin
 	uid := consumer.run(child)
 
 	both := importMemos(provider, group, "red", "blue")
-	provider.fails(both, "apply -f -", "allow-breaking")
-	provider.run("annotate rgd memos." + group + " kro.run/allow-breaking-changes=true")
+	offered := regexp.MustCompile(`true@\w+`).FindString(provider.fails(both, "apply -f -", "allow-breaking"))
+	provider.run("annotate rgd memos." + group + " kro.run/allow-breaking-changes=" + offered)
 	provider.apply(both)
 	consumer.await("get memo new -o jsonpath={.status.composition.rejected.message}", "includeWhen")
 	consumer.run(child, uid)

@@ -14,12 +14,16 @@ import (
 // action is an event at one point of a history.
 type action struct {
 	// id has all that do depends on besides the state.
-	id             string
-	request        judge.Request
-	who            judge.Who
-	file           judge.File
-	edition        judge.Edition
-	do             func(*world) error
+	id      string
+	request judge.Request
+	who     judge.Who
+	file    judge.File
+	edition judge.Edition
+	do      func(*world) error
+	// consents says that a write accepts the loss of what it drops.
+	consents bool
+	// hasOutage says that the host fails for a while.
+	hasOutage      bool
 	backsUp        bool
 	changesProfile bool
 	// delivers lets the cache catch up first, except on the undelivered objects.
@@ -33,7 +37,55 @@ var restart = action{id: "restart", do: func(*world) error { return nil }}
 func applying(file judge.File) *action { return applyingAs(judge.Production, file) }
 
 func applyingAs(who judge.Who, file judge.File) *action {
-	return &action{id: fmt.Sprint("apply", who, file), request: judge.Write, who: who, file: file, do: func(w *world) error { return w.apply(who, file) }}
+	return &action{id: fmt.Sprint("apply", who, file), request: judge.Write, who: who, file: file, consents: true, do: func(w *world) error {
+		return w.apply(who, file, whenAsked)
+	}}
+}
+
+// dropping drops the optional data without answering a rejection.
+func dropping(how consenting) func(*position) *action {
+	return func(p *position) *action {
+		a := editSpec(func(f *judge.File) { f.Dropped = true })(p)
+		if a == nil {
+			return nil
+		}
+		isLeft := p.objects[instanceKey].object.GetAnnotations()[v1alpha1.AnnotationAllowDataLoss] == idsOfData
+		a.id, a.consents = fmt.Sprint(a.id, how), how == byID && !isLeft
+		a.do = func(w *world) error { return w.apply(judge.Production, a.file, how) }
+		return a
+	}
+}
+
+func endNamespace(p *position) *action {
+	if !p.view.IsLiving() || p.view.File.Paused { // it would end the pause, which no file has asked for
+		return nil
+	}
+	return &action{id: "end-namespace", request: judge.EndNamespace, do: (*world).endNamespace}
+}
+
+// outageRounds lets krop try more than once.
+const outageRounds = 2
+
+// during lets the host answer some calls with 500, from an event until krop has had a few passes.
+func during(failing outage, event func(*position) *action) func(*position) *action {
+	return func(p *position) *action {
+		a := event(p)
+		if a == nil || p.view.Lagging {
+			return nil
+		}
+		disturbed := *a
+		disturbed.id, disturbed.hasOutage = fmt.Sprint(a.id, "outage", failing), true
+		disturbed.do = func(w *world) error {
+			w.outage = failing
+			defer func() { w.outage = none }()
+			answer := a.do(w)
+			for range outageRounds {
+				_ = w.round() // krop would retry
+			}
+			return answer
+		}
+		return &disturbed
+	}
 }
 
 // editFile patches the stored instance.
@@ -71,7 +123,7 @@ func deleteInstance(p *position) *action {
 	}
 	hasHadPass := !p.move.unfinished
 	return &action{id: fmt.Sprint("delete", hasHadPass), request: judge.Delete, do: func(w *world) error {
-		if hasHadPass {
+		if hasHadPass && w.outage == none {
 			_ = w.round() // it writes nothing, but lets krop delete the children without reading them again
 		}
 		return w.client(stores).delete(instanceKey.name)
@@ -196,6 +248,8 @@ func backUp(p *position) *action {
 	return &backup
 }
 
+func restoreBackup(p *position) *action { return restore(p, p.backup) }
+
 func restore(p *position, backup *state) *action {
 	if backup.fingerprint == p.fingerprint || !backup.offer.storageSince.Equal(p.offer.storageSince) {
 		return nil
@@ -215,6 +269,6 @@ func loseStorage(p *position) *action {
 	return &action{id: "lose", request: judge.ApplyToEmptyStorage, do: func(w *world) error {
 		w.memory.load(w.memory.objects.withStorageOf(nil))
 		w.start(w.memory.objects, w.firstOffer(p.view.Edition, epoch.Add(time.Hour)))
-		return w.apply(judge.Production, p.view.File)
+		return w.apply(judge.Production, p.view.File, never)
 	}}
 }

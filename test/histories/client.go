@@ -2,6 +2,8 @@ package histories
 
 import (
 	"context"
+	"fmt"
+	"regexp"
 	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -65,8 +67,34 @@ func (c client) delete(name string) error {
 	return err
 }
 
+// consenting is how a user answers for the loss of data. Each consent stays in the file.
+type consenting int
+
+const (
+	// whenAsked repeats a rejected write with the value that the rejection offers.
+	whenAsked consenting = iota
+	// byID puts the ids of all resources with data into the file at once.
+	byID
+	never
+)
+
+const idsOfData = "data,space"
+
+// offered finds the value in a rejection.
+var offered = regexp.MustCompile(`allow-data-loss to "([^"]+)"`)
+
+// sendConsenting sends a write, and again with the consent that krop asks for.
+func sendConsenting(object *unstructured.Unstructured, send func(*unstructured.Unstructured, bool) (*unstructured.Unstructured, error)) error {
+	_, err := send(object.DeepCopy(), false)
+	if value := offered.FindStringSubmatch(fmt.Sprint(err)); value != nil {
+		v1alpha1.Annotate(object, v1alpha1.AnnotationAllowDataLoss, value[1])
+		_, err = send(object, false)
+	}
+	return err
+}
+
 // apply creates or updates an instance.
-func (w *world) apply(who judge.Who, file judge.File) error {
+func (w *world) apply(who judge.Who, file judge.File, how consenting) error {
 	user := w.clientIn(homes[who], stores)
 	user.ctx = warning.WithWarningRecorder(user.ctx, w.warnings)
 	object, send := w.memory.get(keyOf(who)), user.update
@@ -89,8 +117,27 @@ func (w *world) apply(who judge.Who, file judge.File) error {
 	annotateIf(file.Paused, object, v1alpha1.AnnotationPaused, "true")
 	annotateIf(file.Protected, object, v1alpha1.AnnotationProtected, "true")
 	annotateIf(file.Policy != "", object, v1alpha1.AnnotationDataPolicy, file.Policy)
+	switch how {
+	case whenAsked:
+		return sendConsenting(object, send)
+	case byID:
+		v1alpha1.Annotate(object, v1alpha1.AnnotationAllowDataLoss, idsOfData)
+	}
 	_, err := send(object, false)
 	return err
+}
+
+// endNamespace deletes all instances as kcp does when it empties their namespace. The namespace itself stays, so that the history can go on.
+func (w *world) endNamespace() error {
+	w.isNamespaceEnding = true
+	defer func() { w.isNamespaceEnding = false }()
+	for _, served := range w.offer.served {
+		kcp := w.client(served.Kind.GVR().Resource)
+		if _, err := kcp.storage.DeleteCollection(kcp.ctx, rest.ValidateAllObjectFunc, &metav1.DeleteOptions{}, nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func annotateIf(isSet bool, object *unstructured.Unstructured, name, value string) {

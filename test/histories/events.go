@@ -34,6 +34,8 @@ const (
 var events = []event{
 	// The user.
 	{"drop", 0, editSpec(func(f *judge.File) { f.Dropped = true })},
+	{"drop-by-id", variant, dropping(byID)},
+	{"slip", variant, dropping(never)},
 	{"add", 0, editSpec(func(f *judge.File) { f.Dropped = false })},
 	{"upgrade", delay | common, editSpec(func(f *judge.File) { f.Version = 1 })},
 	{"grow", variant, editSpec(func(f *judge.File) { f.Size = 1 })},
@@ -46,6 +48,7 @@ var events = []event{
 	{"protect", safeguard | common, editFile(func(f *judge.File) { f.Protected = true })},
 	{"unprotect", safeguard, editFile(func(f *judge.File) { f.Protected = false })},
 	{"delete", common, deleteInstance},
+	{"end-namespace", variant, endNamespace},
 	{"apply", common, applyLatestFile},
 	{"confirm", incomparable, confirmRestore},
 
@@ -73,9 +76,18 @@ var events = []event{
 
 	// The administrator. A history begins with two backups: one from before the instance was created, and one from after.
 	{"backup", 0, backUp},
-	{"restore", incomparable, func(p *position) *action { return restore(p, p.backup) }},
+	{"restore", incomparable, restoreBackup},
 	{"restore-oldest", incomparable, func(p *position) *action { return restore(p, p.oldest) }},
 	{"lose-storage", incomparable | variant, loseStorage},
+
+	// The host.
+	{"drop-unlisted", variant, during(ofLists, editSpec(func(f *judge.File) { f.Dropped = true }))},
+	{"delete-unlisted", variant, during(ofLists, deleteInstance)},
+	{"delete-unread", variant, during(ofReads, deleteInstance)},
+	{"apply-unlisted", variant, during(ofLists, applyLatestFile)},
+	{"purge-unlisted", incomparable | variant, during(ofLists, purgeOrphans)},
+	{"restore-unlisted", incomparable | variant, during(ofLists, restoreBackup)},
+	{"restore-unread", incomparable | variant, during(ofReads, restoreBackup)},
 
 	// The watches.
 	{"catch-up", delay | delivery, catchUp},

@@ -80,7 +80,11 @@ func (w *world) firstOffer(edition judge.Edition, storageSince time.Time) *offer
 	}
 	w.serve(&offer{storageSince: storageSince})
 	if w.shape.nested != "" {
-		_, err := w.blueprints.create(blueprintOf(vaults, "Vault", w.shape.nested, judge.Edition{}), false)
+		nested := blueprintOf(vaults, "Vault", w.shape.nested, judge.Edition{})
+		if w.shape.forbidsPolicies {
+			unstructured.RemoveNestedField(nested.Object, "spec", "dataPolicy")
+		}
+		_, err := w.blueprints.create(nested, false)
 		must(err)
 	}
 	_, err := w.blueprints.create(w.shape.blueprint(edition), false)
@@ -101,13 +105,22 @@ func (w *world) edit(edition judge.Edition, consents bool) error {
 		if hasKept && !edition.Extended { // dropping the field that a rollback has kept would break the API
 			set(edited.Object, kept, "spec", "schema", "kept")
 		}
-		annotateIf(consents, edited, v1alpha1.AnnotationAllowDataLoss, "data")
-		if _, err := w.blueprints.update(edited, false); err != nil {
+		if err := w.publish(edited, consents); err != nil {
 			return err
 		}
 	}
 	w.start(w.memory.objects, w.keepOffer(id, edition))
 	return nil
+}
+
+// publish leaves a consent in the blueprint, so that later edits have it too.
+func (w *world) publish(edited *unstructured.Unstructured, consents bool) error {
+	if !consents {
+		_, err := w.blueprints.update(edited, false)
+		return err
+	}
+	v1alpha1.Annotate(edited, v1alpha1.AnnotationAllowDataLoss, "data")
+	return sendConsenting(edited, w.blueprints.update)
 }
 
 // keepOffer remembers what is published now, unless the id is known.

@@ -20,6 +20,23 @@ import (
 
 var errChanged = errors.New("the object has been modified")
 
+// outage says which calls the host answers with 500, as kube-apiserver does while its etcd has no leader.
+type outage int
+
+const (
+	none outage = iota
+	ofLists
+	// ofReads includes lists.
+	ofReads
+)
+
+func (p memoryPlane) failure(from outage) error {
+	if p.place == onHost && p.world.outage >= from {
+		return apierrors.NewInternalError(errors.New("etcdserver: request timed out"))
+	}
+	return nil
+}
+
 // For implements plane.Planes.
 func (w *world) For(_ context.Context, target v1alpha1.Target, _ v1alpha1.ExportKey, _ logicalcluster.Name) (plane.Plane, error) {
 	if cached := w.cache.planes[place(target)]; cached != nil {
@@ -42,8 +59,15 @@ func (p memoryPlane) key(resource, namespace, name string) key {
 }
 
 func (p memoryPlane) Get(_ context.Context, object plane.Object) (*unstructured.Unstructured, error) {
+	if err := p.failure(ofReads); err != nil {
+		return nil, err
+	}
 	live, err := p.present(p.key(object.GVR.Resource, object.Namespace, object.Name), metav1.Preconditions{})
-	return live.DeepCopy(), err
+	live = live.DeepCopy()
+	if err == nil && p.world.isNamespaceEnding && p.place == atConsumer && object.GVR.Resource == namespaces {
+		live.SetDeletionTimestamp(new(metav1.Now()))
+	}
+	return live, err
 }
 
 // present returns the stored object itself, if it meets the preconditions.
@@ -65,6 +89,9 @@ func (p memoryPlane) Find(ctx context.Context, object plane.Object) (*unstructur
 }
 
 func (p memoryPlane) List(_ context.Context, gvr schema.GroupVersionResource, namespace string, options plane.ListOptions) (found []*unstructured.Unstructured, _ error) {
+	if err := p.failure(ofLists); err != nil {
+		return nil, err
+	}
 	for _, at := range p.world.memory.keys(p.key(gvr.Resource, "", "").place, gvr.Resource) {
 		live := p.world.memory.get(at)
 		if live == nil || !options.Labels.Matches(labels.Set(live.GetLabels())) {

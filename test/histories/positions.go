@@ -56,7 +56,7 @@ func (g *graph) next(p *position, m move) *position {
 		n.state, n.writes, restless = recovery.after, slices.Concat(n.writes, recovery.writes), recovery.restless
 	}
 	g.judge(n, judge.Step{
-		Request: a.request, File: a.file, Rejected: t.answer != nil, Before: p.view, After: n.view,
+		Request: a.request, File: a.file, Consents: a.consents, HasOutage: a.hasOutage, BacksUp: a.backsUp, Rejected: t.answer != nil, Before: p.view, After: n.view,
 		Sizes: sizesIn(n.writes), Runs: runsIn(t.began, n.writes), Unfinished: m.unfinished, Who: a.who, Edition: a.edition, Warnings: t.warnings,
 	})
 	if restless {

@@ -69,7 +69,6 @@ func (w *world) rollBack() error {
 	dropNulls(fields)
 	edited := w.published.get(blueprintKey)
 	edited.Object["spec"] = fields
-	annotateIf(false, edited, v1alpha1.AnnotationAllowDataLoss, "")
 	if _, err := w.blueprints.update(edited, false); err != nil {
 		return err
 	}

@@ -130,7 +130,9 @@ var longerHistories = []string{
 	"orphan,rename-allowed,unretain,remove-allowed,lose-storage,drop",
 	"orphan,delete,apply,delete,restore,delete", "restore-oldest,apply,retain,delete,restore,remove-allowed",
 	"rename-allowed@5+,pause@2+,remove-allowed", "lose-storage@5+,pause,remove-allowed,orphan,unretain",
-	"retain@1+,restore-oldest,apply@4+,unready,remove-allowed",
+	"retain@1+,restore-oldest,apply@4+,unready,remove-allowed", "retain,backup,rename-allowed,restore",
+	"restore-oldest,apply@4+,slip", "delete,rename-allowed,lose-step,apply,restore-unlisted", "remove-allowed,end-namespace,apply@4+,upgrade",
+	"protect@1+,end-namespace", "retain@1+,end-namespace",
 }
 
 func (s *search) checkLonger(t *testing.T) {

@@ -15,8 +15,10 @@ type shape struct {
 	// fixed are the resources of all editions. data is the one that the provider renames and removes.
 	fixed, data string
 	// nested are the resources of the blueprint of Vaults, if the shape has one.
-	nested   string
-	pipeline string
+	nested string
+	// forbidsPolicies says that Vaults can't have the data policies of their parents.
+	forbidsPolicies bool
+	pipeline        string
 	// expands says that the size of the data follows the status of the application.
 	expands bool
 	// risksStaleReads says that a stale child could cost the data. With other shapes, histories that have a lag are one event shorter.
@@ -53,7 +55,7 @@ var shapes = []shape{
 		data: strings.Replace(claim("content-NAME"), "namespace: default", "namespace: ${space.metadata.name}", 1)},
 	{name: "nested", fixed: profile, data: vault, nested: application + claim("nested-${schema.spec.name}") + `
     includeWhen: ['${!schema.spec.dropped}']`},
-	{name: "nested-presumed", fixed: profile, data: vault, nested: application + child(operatorAPI, "Database", "inner-${schema.spec.name}") + `
+	{name: "nested-presumed", forbidsPolicies: true, fixed: profile, data: vault, nested: application + child(operatorAPI, "Database", "inner-${schema.spec.name}") + `
     includeWhen: ['${!schema.spec.dropped}']`},
 	{name: "function", fixed: profile, data: produced, pipeline: `
   pipeline: {steps: [{name: NAME-EXTRA, function: volumes}]}`},

@@ -52,7 +52,7 @@ func orderUnguarded(who judge.Who) func(*position) *action {
 			guarded := w.composer.Reservations
 			w.composer.Reservations = nil
 			defer func() { w.composer.Reservations = guarded }()
-			return w.apply(who, judge.File{})
+			return w.apply(who, judge.File{}, never)
 		}}
 	}
 }

@@ -108,6 +108,7 @@ func readStatus(view *judge.View, all objects, instance *unstructured.Unstructur
 		}
 		if data, isPlanted := view.Data[text(row, "uid")]; isPlanted {
 			data.InUse, data.Orphan = !isOrphan, data.Orphan || isOrphan
+			data.OfFreeInstance = holdOf(instance) == ""
 			data.KeptByPolicy = v1alpha1.DeletionPolicy(text(row, "deletionPolicy")).Keeps()
 			view.Data[text(row, "uid")] = data
 		}

@@ -7,9 +7,11 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
+	"go.opendefense.cloud/krop/pkg/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/gc"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -53,6 +55,10 @@ type world struct {
 	builder    *instance.Builder
 	blueprints client
 
+	// outage is only set while an event happens during one.
+	outage outage
+	// isNamespaceEnding is only set while kcp empties the consumer's namespace.
+	isNamespaceEnding bool
 	// cache is only set while an event happens during a lag.
 	cache laggingCache
 	// These count the reads that the cache has answered with an outdated object.
@@ -73,6 +79,7 @@ func newWorld(ctx context.Context, of shape, backend *etcd.Backend, newLoop func
 	spaces := instance.NewPlaneNamespaces(w)
 	w.builder = &instance.Builder{
 		Composer: &w.composer, Catalog: &w.catalog, Locks: &registry.Locks{}, Timeout: time.Hour, Namespaces: spaces, NamespaceUID: spaces.UID,
+		Uses: w.parentOf,
 		NewStore: func(of *kind.Kind, export v1alpha1.ExportKey) (*kind.Store, error) {
 			allowed := append(engine.MarkKeys(), v1alpha1.OwnAnnotations()...)
 			return openStore(of, kind.StoreOptions{Backend: backend, ExportCluster: export.Cluster, Allowed: allowed}, &w.memory)
@@ -139,4 +146,13 @@ func (o objects) withStorageOf(backup objects) objects {
 		}
 	}
 	return mixed
+}
+
+// parentOf only answers while the namespace is emptied. At other times, only its parent deletes a nested instance.
+func (w *world) parentOf(_ context.Context, _ v1alpha1.ExportKey, nested *unstructured.Unstructured) ([]protection.User, error) {
+	parent := w.memory.objects[instanceKey].object
+	if _, uid := protection.ParentOf(nested); !w.isNamespaceEnding || parent == nil || parent.GetUID() != uid {
+		return nil, nil
+	}
+	return []protection.User{{Instance: parent, IsParent: true}}, nil
 }

@@ -81,7 +81,7 @@ func TestANamespaceStaysWhileAnotherInstanceKeepsSomethingInIt(t *testing.T) {
 
 	// Neither kcp deletes it with the binding, nor krop for the user of the room.
 	p.consumer.prints("", "get", "namespace/room-sales", "-o=jsonpath={.metadata.ownerReferences}")
-	must(t, p.order("Room", "default", "room-empty", ""))
+	must(t, p.order("Room", "default", "room-empty", v1alpha1.AnnotationAllowDataLossOnce+": 'near,far'"))
 	p.consumer.prints("Orphaned Orphaned", "get", "room/a", `-o=jsonpath={.status.composition.resources[?(@.name=="room-sales")].state}`)
 	p.consumer.kubectl("delete", "room/a", "--timeout=120s")
 	for _, at := range []actor{p.consumer, p.host} {
@@ -151,7 +151,7 @@ func TestTheClaimsThatAStatefulSetLeavesAreOrphans(t *testing.T) {
 	p.host.prints("", claims...)
 }
 
-func TestAnEditThatDropsACustomResourceWarnsOrIsRejectedForItsFinalizer(t *testing.T) {
+func TestAnEditThatDropsAnUnknownCustomResourceNeedsAConsent(t *testing.T) {
 	t.Parallel()
 	p := newPlainly(t, "motors")
 	must(t, bed.Apply(t.Context(), p.provider.user, `
@@ -167,19 +167,23 @@ spec:
 	motor := func(id string) string {
 		return "{id: " + id + ", target: provider, template: {apiVersion: operator.example.org/v1, kind: Engine, metadata: {namespace: default, name: main}}}"
 	}
-	if warned := p.offer("Motor", motor("first")); !strings.Contains(warned, "set holdsData") {
-		t.Errorf("the author is warned of %q", warned)
-	}
+	p.offer("Motor", motor("first"))
 	must(t, p.order("Motor", "default", "", v1alpha1.AnnotationProtected+": 'true'"))
-	if warned, err := p.edit("Motor", motor("second")); err != nil || !strings.Contains(warned, `drops objects of resource "first"`) {
-		t.Fatalf("the edit: %q, %v", warned, err)
+	p.consumer.prints("Ready", "get", "motor/a", "-o=jsonpath={.status.composition.resources[*].state}")
+	_, err := p.edit("Motor", motor("second"))
+	if err == nil {
+		t.Fatal("the edit was accepted")
 	}
-	p.consumer.prints("Ready Orphaned", "get", "motor/a", "-o=jsonpath={.status.composition.resources[*].state}")
+	p.provider.kubectl("annotate", "rgd/motors", v1alpha1.AnnotationAllowDataLoss+"="+consentIn(t, err.Error()))
+	_, err = p.edit("Motor", motor("second"))
+	must(t, err)
 
-	second := p.consumer.kubectl("get", "motor/a", "-o=jsonpath={.status.composition.resources[0].name}")
-	p.provider.kubectl("patch", "engine", second, "--type=merge", `-p={"metadata":{"finalizers":["example.org/volumes"]}}`)
-	p.consumer.prints("Detected", "get", "motor/a", "-o=jsonpath={.status.composition.resources[0].dataBasis}")
-	if _, err := p.edit("Motor", motor("third")); err == nil || !strings.Contains(err.Error(), v1alpha1.AnnotationAllowDataLoss) {
-		t.Errorf("the edit of a resource with a finalizer: %v", err)
-	}
+	// The protected instance skips the revision, and holds up no rollout.
+	p.provider.kubectl("krop", "rollout", "status", "rgd/motors", "--timeout=60s")
+	p.consumer.hears("it holds protected data", "get", "motor/a", "-o=jsonpath={.status.conditions}")
+	const ids = "-o=jsonpath={.status.composition.resources[*].id}"
+	p.consumer.prints("first", "get", "motor/a", ids)
+	p.consumer.hears("may get revision 2", "annotate", "motor/a", v1alpha1.AnnotationProtected+"-", "--dry-run=server")
+	must(t, p.order("Motor", "default", "", ""))
+	p.consumer.prints("second", "get", "motor/a", ids)
 }

@@ -90,6 +90,7 @@ func TestRetainedDataOutlivesTheBinding(t *testing.T) {
 	consumer.makesVolume("deleted", "")
 	far := provider.child(configMaps, kept, "far").GetName()
 	consumer.kubectl("delete", "apibinding", "volumes", "--timeout=60s")
+	provider.deletesOrphan(".spec.instance.name", "kept") // as the end of the grace period would
 	eventually(t, "what is not retained is gone", func() error {
 		if err := consumer.missing(configMaps, "deleted-near"); err != nil {
 			return err

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // editOf is a blueprint in the group of authored kinds. settings are more fields of its spec.
@@ -61,7 +61,7 @@ func TestAnEditCanNotDeleteDataByANewDependency(t *testing.T) {
 		return editOf("Cellar", "", mapResource("id: volume, holdsData: true", "volume", "${backup.metadata.uid}"),
 			mapResource(`id: backup, includeWhen: ["${`+included+`}"]`, "backup", ""))
 	}
-	provider.submits(reading("false"), false, "the change deletes the data of 1 instance", `"volume"`)
+	provider.submits(reading("false"), false, "the change deletes the data of 1 instance", `"volume@`)
 	provider.submits(reading("true"), true) // the volume only waits for the UID
 }
 
@@ -138,17 +138,15 @@ func TestAChangedDefaultDeletesNoDataWhenTheSameFileReplacesAnInstance(t *testin
 	provider.submits(defaulting("dropped"), true)
 
 	attics := consumer.in(authored("attics"))
-	var replaced *unstructured.Unstructured
-	must(t, retry.RetryOnConflict(retry.DefaultBackoff, func() (err error) {
-		if replaced, err = attics.Get(t.Context(), "one", metav1.GetOptions{}); err == nil {
+	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		replaced, err := attics.Get(t.Context(), "one", metav1.GetOptions{})
+		if err == nil {
 			replaced.Object["spec"] = map[string]any{}
-			replaced, err = attics.Update(t.Context(), replaced, metav1.UpdateOptions{})
+			_, err = attics.Update(t.Context(), replaced, metav1.UpdateOptions{})
 		}
 		return err
-	}))
-	composition, err := engine.CompositionOf(replaced)
-	must(t, err)
-	if rows := composition.Resources; len(rows) != 1 || rows[0].State != v1alpha1.StateOrphaned {
-		t.Errorf("want an orphan, got %+v for %v", rows, replaced.Object["spec"])
+	})
+	if !apierrors.HasStatusCause(err, v1alpha1.CauseTypeNeedsConsent) {
+		t.Errorf("got %v, want to be asked for a consent", err)
 	}
 }

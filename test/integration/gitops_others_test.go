@@ -75,7 +75,11 @@ func gitopsForceDeletesNoDataForANameThatIsTaken(t *testing.T, s gitopsScene) {
 	force.Force = true
 	_, err := s.flux.ApplyAllStaged(t.Context(), s.objects(colliding), force)
 	s.fails(err, "already exists")
-	_, err = s.flux.ApplyAllStaged(t.Context(), s.objects(waitingForOthers(colliding)), force)
+	waiting := s.objects(waitingForOthers(colliding))
+	_, err = s.flux.ApplyAllStaged(t.Context(), waiting, force)
+	s.fails(err, "this change deletes data")
+	v1alpha1.Annotate(waiting[0], v1alpha1.AnnotationAllowDataLoss, consentIn(t, err.Error()))
+	_, err = s.flux.ApplyAllStaged(t.Context(), waiting, force)
 	must(t, err)
 	s.argoSays(colliding, "Progressing", "already exists")
 	s.fluxSyncs(s.instance("Net", "one", ""))

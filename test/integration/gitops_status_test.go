@@ -135,8 +135,9 @@ func TestGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
 	p.helm.RollbackOnFailure = false
 	must(t, p.helm.Upgrade(t.Context(), helm.ChartOf(gitopsBlueprint(", more: string", "schema.spec.text + '!'"))))
 	c.hasRange("one", "hello!") // Helm has waited for the rollout
-	p.fails(p.helm.RollbackTo(1), v1alpha1.AnnotationAllowBreaking)
-	p.kubectl("annotate", "rgd/cards", v1alpha1.AnnotationAllowBreaking+"=true")
+	err := p.helm.RollbackTo(1)
+	p.fails(err, v1alpha1.AnnotationAllowBreaking)
+	p.kubectl("annotate", "rgd/cards", v1alpha1.AnnotationAllowBreaking+"="+consentIn(t, err.Error()))
 	must(t, p.helm.RollbackTo(1))
 	c.hasRange("one", "hello")
 

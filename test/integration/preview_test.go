@@ -97,7 +97,7 @@ func TestAnEditThatDeletesDataHasToBeAcknowledged(t *testing.T) {
 		if !failed {
 			t.Errorf("%v: the edit was accepted", flags)
 		}
-		wantTexts(t, said, "the change deletes the data of 2 instances, for example default/", "are released instead", `krop.opendefense.cloud/allow-data-loss`, `"near"`)
+		wantTexts(t, said, "the change deletes the data of 2 instances, for example default/", "are released instead", `krop.opendefense.cloud/allow-data-loss`, `"near@`)
 	}
 	text, changes := provider.previews(renamed)
 	wantTexts(t, text, "default/kept", "would lose data: near", "replace", "- release   near")

@@ -159,7 +159,7 @@ func TestANewRevisionLeavesAProtectedChild(t *testing.T) {
 	t.Parallel()
 	consumer, provider := newGrower(t, "twigs"), as(t, branches.provider)
 	const blueprint = `{apiVersion: krop.opendefense.cloud/v1alpha1, kind: ResourceGraphDefinition,
-  metadata: {name: twigs, annotations: {krop.opendefense.cloud/allow-data-loss: leaf}},
+  metadata: {name: twigs, annotations: {krop.opendefense.cloud/allow-data-loss-once: leaf}},
   spec: {schema: {group: nested.example.org, apiVersion: v1alpha1, kind: Twig, spec: {text: string}}, resources: [%s]}}`
 	provider.applies(fmt.Sprintf(blueprint, `{id: leaf, template: {apiVersion: nested.example.org/v1alpha1, kind: Leaf, metadata: {name: "${schema.metadata.name}-leaf"}, spec: {text: "${schema.spec.text}"}}}`))
 	provider.kubectl("wait", "--for=condition=Published", "rgd/twigs", "--timeout=60s")
@@ -170,8 +170,8 @@ func TestANewRevisionLeavesAProtectedChild(t *testing.T) {
 
 	provider.applies(fmt.Sprintf(blueprint, ""))
 	eventually(t, "the twig says what keeps its leaf", func() error {
-		message := consumer.kubectl("get", "twig", "twig", "-o", "jsonpath={.status.composition.resources[0].message}")
-		if !strings.Contains(message, "the annotation krop.opendefense.cloud/deletion-protection protects it") {
+		message := consumer.kubectl("get", "twig", "twig", "-o", "jsonpath={.status.conditions}")
+		if !strings.Contains(message, "it holds protected data") {
 			return fmt.Errorf("it says %q", message)
 		}
 		t.Log(message)

@@ -121,6 +121,9 @@ func TestALastStepRunsWhenTheNamespaceAParentOrTheBindingIsDeleted(t *testing.T)
 	p.provider.hears("division by zero", "get", "orphans", "-o=jsonpath={.items[*].spec.message}")
 
 	p.consumer.kubectl("delete", "apibindings", "--all", "--wait=false")
+	const unbound = `-o=jsonpath={.items[?(@.spec.cause=="BindingDeleted")].metadata.name}`
+	p.provider.hears("stores-", "get", "orphans", unbound)
+	p.provider.kubectl("delete", "orphan", p.provider.kubectl("get", "orphans", unbound), "--wait=false") // as the end of the grace period would
 	finish("binding", "1")
 	holds("namespace", "disk")
 	holds("parent", "last=parent")

@@ -14,6 +14,7 @@ var varying = []struct {
 	{regexp.MustCompile(`^[A-Z].* \(AGE\)$`), ""}, // the progress of a command that takes a while
 	{regexp.MustCompile(`\b\d{4}-\d\d-\d\d\b`), "DATE"},
 	{regexp.MustCompile(`-[a-z2-7]{13}\b`), "-HASH"},
+	{regexp.MustCompile(`@[0-9a-f]{7}\b`), "@HASH"},
 	{regexp.MustCompile(`\bworkspace [a-z0-9]{16}\b`), "workspace HASH"},
 }
 

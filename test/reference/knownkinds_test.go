@@ -50,10 +50,16 @@ func releaseTable(release knownkinds.Release) string {
 	text := "\nObjects of this kind are [releases](../providers/offer-a-helm-chart.md#what-krop-sees-of-a-release).\n" + Table("what", "taken from") +
 		Row("its objects", "the labels "+Code(release.NameLabel, release.NamespaceLabel)) +
 		Row("its namespace, if krop may not look in all", Code(release.Target.String())+", or else its own") +
-		Row("it is not checked", Code(release.ElsewhereWhen.Source)) +
-		Row("a volume claim among its objects stays", Code(release.KeepsWhen.Source))
-	for _, part := range release.Identity {
-		text += Row("the "+part.Of+", whose change uninstalls it", Code(part.Value.Source))
+		Row("it is not checked", Code(release.ElsewhereWhen.Source))
+	for _, part := range release.Parts {
+		taken := Code(part.Value.Source)
+		if part.HarmlessWhen.Source != "" {
+			taken += ", unless " + Code(part.HarmlessWhen.Source)
+		}
+		text += Row("the "+part.Of+", whose change uninstalls it", taken)
+	}
+	if source := release.Source; source != nil {
+		text += Row("another chart in a "+strings.Join(source.Kinds, " or ")+" of the blueprint uninstalls it", Code(source.When.Source))
 	}
 	return text
 }

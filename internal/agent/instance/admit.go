@@ -81,6 +81,9 @@ func (p *pass) admitWrite(ctx context.Context, request Request) error {
 	p.warnOfHold(ctx)
 	apply := func() error {
 		_, err := p.remotes().Apply(ctx, desired.GetName(), desired, metav1.ApplyOptions{FieldManager: api.Name, Force: true, DryRun: dryRun})
+		if needsConsent(err) && (!p.ownsRemote() || p.isHeld()) {
+			return nil // a restore doesn't try again, so it is stored, and held
+		}
 		return err
 	}
 	if !request.DryRun {

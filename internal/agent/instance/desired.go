@@ -15,6 +15,7 @@ import (
 
 	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 )
 
 // travels says whether a label or annotation is the user's, and has a meaning on the other side.
@@ -61,7 +62,11 @@ func (p *pass) desired() *unstructured.Unstructured {
 	out := counterpart(p.local, p.remoteKey, "spec")
 	krop.Annotate(out, api.AnnotationClusterUID, string(p.UID))
 	krop.Annotate(out, api.AnnotationObjectUID, string(p.local.GetUID()))
+	once := consent.Asked(out) // it is no part of the state, since it only stays until it has arrived
 	krop.Annotate(out, api.AnnotationHash, Hash(out.Object))
+	if once != "" {
+		krop.Annotate(out, consent.DataLoss.OnceKey, once)
+	}
 	return out
 }
 

@@ -18,6 +18,8 @@ import (
 	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // An older copy of an instance is nobody's request, and an instance that adopts may be such a copy. Both are held if they would take
@@ -153,12 +155,17 @@ func (p *pass) endedSafeguards(sent *fieldpath.Set) (keys []string) {
 
 // lostChildren asks krop by a dry run which children with data it would consider itself allowed to delete, replace or shrink.
 func (p *pass) lostChildren(ctx context.Context, desired *unstructured.Unstructured) (losses []string, _ error) {
-	desired.SetResourceVersion(p.remote.GetResourceVersion())
-	answer, err := p.remotes().Apply(ctx, desired.GetName(), desired, metav1.ApplyOptions{FieldManager: api.Name, Force: true, DryRun: dryRun})
+	before, err := engine.CompositionOf(p.remote)
 	if err != nil {
 		return nil, err
 	}
-	before, err := engine.CompositionOf(p.remote)
+	var ids []string
+	for _, row := range before.Resources {
+		ids = append(ids, row.ID)
+	}
+	krop.Annotate(desired, consent.DataLoss.OnceKey, consent.Join(ids)) // so that the dry run shows each loss
+	desired.SetResourceVersion(p.remote.GetResourceVersion())
+	answer, err := p.remotes().Apply(ctx, desired.GetName(), desired, metav1.ApplyOptions{FieldManager: api.Name, Force: true, DryRun: dryRun})
 	if err != nil {
 		return nil, err
 	}
@@ -173,8 +180,7 @@ func (p *pass) lostChildren(ctx context.Context, desired *unstructured.Unstructu
 	for _, row := range before.Resources {
 		switch next, isListed := planned[row.Key()]; {
 		case row.UID == "", row.HoldsData == krop.DataNone:
-		case !isListed, next.Cause != "" && next.Cause != row.Cause, next.RequestedHash != "" && next.RequestedHash != row.RequestedHash,
-			next.RequestedNames != "" && next.RequestedNames != row.RequestedNames:
+		case !isListed, next.Cause != "" && next.Cause != row.Cause, fate.HasNewRequest(row, next):
 			losses = append(losses, fmt.Sprintf("endanger the data of %s %s", row.Kind, row.Name))
 		}
 	}

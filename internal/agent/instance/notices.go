@@ -18,7 +18,7 @@ func (p *pass) notices() (notices []metav1.Condition, _ error) {
 	if p.isRecreated() {
 		notices = append(notices, metav1.Condition{Type: krop.ConditionDataRecreated, Reason: krop.ReasonRecreated, Message: fmt.Sprintf(
 			"the instance was missing in the workspace, and was created again. Its data may be gone. "+
-				"If a data policy had kept the data, the instance has it again, without that policy: set the annotation %s again before you delete the instance. "+
+				"If a data policy had kept the data, the instance has it again, and keeps it unless you set the annotation %s. "+
 				"To go on with it, restore the data if it is gone, and then set the annotation %s=%s", krop.AnnotationDataPolicy, krop.AnnotationAcknowledgeDataLoss, p.lossToken())})
 	}
 	others, err := p.othersFields(p.desired())

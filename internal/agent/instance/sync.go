@@ -18,6 +18,7 @@ import (
 	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -214,7 +215,15 @@ func (p *pass) push(ctx context.Context, memory *Memory) error {
 			"the instance was missing in the workspace, so the agent has created it again. Its data may be gone")
 	}
 	p.isCurrent, memory.applied, memory.counter = true, p.remote.GetResourceVersion(), next.Counter
-	return nil
+	return p.endConsent(ctx)
+}
+
+// endConsent removes a consent for one write, now that this write has arrived. The cluster would store it, and the next edit would have it too.
+func (p *pass) endConsent(ctx context.Context) error {
+	if _, has := p.local.GetAnnotations()[consent.DataLoss.OnceKey]; !has {
+		return nil
+	}
+	return p.gotLocal(patch(ctx, p.locals(), p.local, metadataPatch{Annotations: map[string]*string{consent.DataLoss.OnceKey: nil}, manager: counterManager}))
 }
 
 func hasHadChildren(local *unstructured.Unstructured) bool {
@@ -304,8 +313,12 @@ func isRejection(err error) bool {
 		apierrors.IsAlreadyExists(err) || apierrors.IsConflict(err) && !isOutdated(err)
 }
 
+func needsConsent(err error) bool { return apierrors.HasStatusCause(err, krop.CauseTypeNeedsConsent) }
+
 func problemOf(err error) api.Problem {
 	switch {
+	case needsConsent(err):
+		return api.ProblemOf(err, api.ReasonRejected)
 	case apierrors.IsForbidden(err):
 		return api.ProblemOf(err, api.ReasonForbidden)
 	case isRejection(err):

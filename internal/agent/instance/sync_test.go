@@ -187,3 +187,16 @@ func TestABackupWithoutACounterIsHeldForItsOlderStatus(t *testing.T) {
 	s.sync(api.ReasonNeedsConfirmation)
 	s.remote.has(stores, "a", "one")
 }
+
+func TestAConsentForOneWriteArrivesAndEnds(t *testing.T) {
+	s := synced(t)
+	s.local.patch(stores, "a", fmt.Sprintf("{spec: {text: two}, metadata: {annotations: {%s: disk}}}", krop.AnnotationAllowDataLossOnce))
+	s.sync("")
+	s.remote.has(stores, "a", "two")
+	if got := s.remote.get(stores, "a").GetAnnotations()[krop.AnnotationAllowDataLossOnce]; got != "disk" {
+		t.Errorf("the workspace has got the consent %q", got)
+	}
+	if got, stays := s.local.get(stores, "a").GetAnnotations()[krop.AnnotationAllowDataLossOnce]; stays {
+		t.Errorf("the next edit would have the consent %q too", got)
+	}
+}

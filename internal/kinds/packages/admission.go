@@ -1,7 +1,6 @@
 package packages
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -54,18 +54,20 @@ func invalid(p *v1alpha1.Package, errs ...*field.Error) error {
 	return apierrors.NewInvalid(v1alpha1.GroupVersion.WithKind("Package").GroupKind(), p.Name, errs)
 }
 
-// Admit gives a Package a revision if its spec changes, or if an annotation asks for one. All other writes pass.
+// Admit gives a Package a revision if its spec changes, if an annotation asks for one, or if it gets a consent. All other writes pass.
 func (a *admission) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Package]) error {
 	p := w.Object
+	asksForRevision := slices.ContainsFunc(requests, func(key string) bool { return metav1.HasAnnotation(p.ObjectMeta, key) })
+	addsConsent := p.DeletionTimestamp == nil && len(consentsOfWrite(p, w.Old)) > 0
 	switch w.Finish = a.finish; {
 	case registry.AsksForChanges(ctx) && !w.DryRun:
 		return apierrors.NewBadRequest("krop-changes needs dryRun=All")
-	case !w.ChangesSpec() && !slices.ContainsFunc(requests, func(key string) bool { return metav1.HasAnnotation(p.ObjectMeta, key) }):
+	case !w.ChangesSpec() && !asksForRevision && !addsConsent:
 		return nil
 	case p.DeletionTimestamp != nil:
 		return invalid(p, field.Forbidden(field.NewPath("spec"), "the Package is being deleted"))
-	case cmp.Or(p.Annotations[v1alpha1.AnnotationAllowBreakingOnce], "true") != "true":
-		return invalid(p, field.NotSupported(annotationPath(v1alpha1.AnnotationAllowBreakingOnce), p.Annotations[v1alpha1.AnnotationAllowBreakingOnce], []string{"true"}))
+	case consent.CheckOnce(p) != nil:
+		return invalid(p, consent.CheckOnce(p))
 	case w.Old != nil:
 		p.Generation = w.Old.GetGeneration() + 1 // also if the spec stays as it is
 	}
@@ -150,7 +152,7 @@ func (a *admission) newChooser(ctx context.Context, w *kinds.Write[v1alpha1.Pack
 		return nil, registry.Unavailable("the Packages of the workspace can't be read now", err)
 	}
 	c := &chooser{Controller: a.Controller, workspace: workspaceOf(stored), p: p, downloads: downloads{}}
-	c.asked = v1alpha1.PendingRevision{Author: authorOf(registry.AuthorFrom(ctx)), Consents: consentsOfWrite(p)}
+	c.asked = v1alpha1.PendingRevision{Author: authorOf(registry.AuthorFrom(ctx)), Consents: consentsOfWrite(p, w.Old)}
 	before := named(c.workspace.packages, p.Name)
 	if before == nil { // counted again, since creates may have queued for the lock
 		return c, registry.Refused(a.Limits.Check(budget.Packages, len(stored)+1))

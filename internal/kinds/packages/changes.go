@@ -11,6 +11,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 )
 
 // maxFields bounds the changes of one object in an answer.
@@ -18,9 +19,7 @@ const maxFields = 100
 
 // fieldChanges leaves out krop's own mark, and the consents, which don't stay.
 func fieldChanges(live, next *unstructured.Unstructured) []v1alpha1.FieldChange {
-	for _, key := range consents {
-		unstructured.RemoveNestedField(next.Object, "metadata", "annotations", key)
-	}
+	consent.Take(next, nil)
 	live = live.DeepCopy()
 	v1alpha1.Annotate(live, v1alpha1.AnnotationPackageContent, next.GetAnnotations()[v1alpha1.AnnotationPackageContent])
 	fields := engine.Diff(live, next)

@@ -36,6 +36,7 @@ import (
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -176,6 +177,7 @@ func (a *admitting) mutation(dryRun []string) *registry.Mutation {
 		if err := a.s.reject(object); err != nil {
 			return err
 		}
+		consent.Take(object, nil)
 		if len(dryRun) > 0 && !registry.OnlyChecks(ctx) {
 			a.s.fullPreviews.Add(1)
 		}

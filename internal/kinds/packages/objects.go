@@ -84,8 +84,6 @@ type mark struct {
 	Spec    string `json:"spec,omitempty"`
 	// Adopted says that no package has created the object, so none deletes it.
 	Adopted bool `json:"adopted,omitempty"`
-	// Consents are the annotations that krop has copied from the Package, and has yet to remove.
-	Consents []string `json:"consents,omitempty"`
 }
 
 func (m mark) String() string {
@@ -125,7 +123,7 @@ func newItem(object *unstructured.Unstructured, from v1alpha1.PinnedPackage, of 
 }
 
 func withoutReserved(values map[string]string) map[string]string {
-	maps.DeleteFunc(values, func(key, _ string) bool { return kind.Reserved(key) || slices.Contains(consents, key) })
+	maps.DeleteFunc(values, func(key, _ string) bool { return kind.Reserved(key) || key == v1alpha1.AnnotationAllowBreaking })
 	return values
 }
 
@@ -172,10 +170,9 @@ func (it *item) over(live *unstructured.Unstructured, p *v1alpha1.Package) *unst
 		now.Source = last.Source
 	}
 	labels := replaced(next.GetLabels(), last.Labels, it.object.GetLabels())
-	annotations := replaced(next.GetAnnotations(), slices.Concat(last.Annotations, consents), it.object.GetAnnotations())
-	if given := consentsOf(p); live != nil && it.kind == kindBlueprint {
-		maps.Copy(annotations, given)
-		now.Consents = slices.Sorted(maps.Keys(given))
+	annotations := replaced(next.GetAnnotations(), last.Annotations, it.object.GetAnnotations())
+	if live != nil && it.kind == kindBlueprint {
+		maps.Copy(annotations, consentsOf(p))
 	}
 	labels[v1alpha1.LabelPackage], annotations[v1alpha1.AnnotationPackageContent] = it.owner, now.String()
 	next.SetLabels(labels)

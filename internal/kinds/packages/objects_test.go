@@ -102,7 +102,7 @@ func TestAConsentForOneWriteCoversNoOther(t *testing.T) {
 	s.install("db", "^1")
 	s.install("app", "^1")
 	s.reject = func(o *unstructured.Unstructured) error {
-		if o.GetAnnotations()[v1alpha1.AnnotationAllowBreaking] == "true" {
+		if o.GetAnnotations()[v1alpha1.AnnotationAllowBreakingOnce] == "true" {
 			return nil
 		}
 		return invalidAt(annotationPath(v1alpha1.AnnotationAllowBreaking), "it breaks")
@@ -114,29 +114,21 @@ func TestAConsentForOneWriteCoversNoOther(t *testing.T) {
 	s.rejects(s.apply("db", "^1"), apierrors.IsInvalid, "it breaks")
 }
 
-func TestACopiedConsentGoesOnceTheBlueprintIsPublished(t *testing.T) {
+func TestAValueThatIsTiedToAChangeCanBeSetOnAPackageBeforehand(t *testing.T) {
 	s := start(t)
-	const key = v1alpha1.AnnotationAllowDataLoss
+	const key, tied = v1alpha1.AnnotationAllowDataLoss, "disk@1234567"
 	s.push("db 1.0.0", blueprint("db", "1"))
 	s.push("db 2.0.0", blueprint("db", "2"))
-	s.install("db", "^1")
-	s.editBlueprint("db", annotate(notReady, v1alpha1.ReasonPaused))
-	s.install("db", "^2", annotate(key, "disk"))
-	s.hasConsent("db", key, true)
-	s.editBlueprint("db", annotate(notReady, ""))
-	s.pass()
-	s.hasConsent("db", key, false)
-	s.editBlueprint("db", annotate(key, "disk"))
-	s.pass()
-	s.hasConsent("db", key, true)
-
-	// Storage format 5 has copies that its marks don't list.
-	s.stripMark("db")
-	s.writes = nil
-	s.pass()
-	if s.hasConsent("db", key, false); len(s.writes) > 0 {
-		t.Errorf("written again: %v", s.writes)
+	s.install("db", "^1", annotate(key, "cache,"+tied))
+	s.reject = func(o *unstructured.Unstructured) error {
+		if got := o.GetAnnotations()[v1alpha1.AnnotationAllowDataLossOnce]; got != tied {
+			return invalidAt(annotationPath(key), "it has the consent "+got)
+		}
+		return nil
 	}
+	s.install("db", "^2", annotate(key, "cache,"+tied))
+	s.has("db=2")
+	s.hasConsent("db", key, false)
 }
 
 func image(version, settings string) *unstructured.Unstructured {

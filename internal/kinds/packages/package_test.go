@@ -236,7 +236,7 @@ func TestOnlyThePackagesOwnerCanConsentToALossOfData(t *testing.T) {
 	harmful.SetAnnotations(map[string]string{v1alpha1.AnnotationAllowDataLoss: "disk", v1alpha1.AnnotationForceDelete: "true"})
 	s.push("db 2.0.0", harmful)
 	s.reject = func(o *unstructured.Unstructured) error {
-		if o.GetAnnotations()[v1alpha1.AnnotationAllowDataLoss] == "disk" {
+		if o.GetAnnotations()[v1alpha1.AnnotationAllowDataLossOnce] == "disk" {
 			return nil
 		}
 		return invalidAt(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowDataLoss), "the change deletes data")
@@ -246,7 +246,7 @@ func TestOnlyThePackagesOwnerCanConsentToALossOfData(t *testing.T) {
 	if s.has("db=2"); whyNotDeletable(s.live(kindBlueprint, "db")) != "" {
 		t.Error("the publisher has set a reserved annotation")
 	}
-	s.rejects(s.apply("db", "^1", func(o *unstructured.Unstructured) { o.SetAnnotations(nil) }), apierrors.IsInvalid, "the change deletes data")
+	s.rejects(s.apply("db", "^1", annotate(v1alpha1.AnnotationAllowDataLoss, "disk")), apierrors.IsInvalid, "the change deletes data")
 }
 
 func TestADryRunSaysWhatWouldChangeAndStoresNothing(t *testing.T) {

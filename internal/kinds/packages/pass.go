@@ -124,7 +124,7 @@ func (s *pass) install(ctx context.Context, p *v1alpha1.Package) error {
 		return err
 	}
 	rows, err := in.install(ctx, s.isCurrent(ctx))
-	if err := cmp.Or(err, in.withdrawConsents(ctx)); err != nil {
+	if err != nil {
 		return err
 	}
 	leftovers, isDone := p.Status.Objects[len(rows):], false
@@ -163,9 +163,6 @@ func (s *pass) storeInventory(ctx context.Context, in *installation) error {
 func (s *pass) uninstall(ctx context.Context, p *v1alpha1.Package) error {
 	in, err := s.installationOf(ctx, p, s.packages)
 	if err != nil {
-		return err
-	}
-	if err := in.withdrawConsents(ctx); err != nil {
 		return err
 	}
 	if slices.Contains(p.Finalizers, v1alpha1.Finalizer) && !kinds.KeepsDependents(p) {

@@ -41,13 +41,13 @@ type Rename struct {
 	reservation.Change
 	// Hash identifies the new names.
 	Hash string
-	// uninstalls says that the child is a release.
-	uninstalls bool
+	// Uninstalls says that a release loses its objects.
+	Uninstalls bool
 }
 
 // String is for the instance's user.
 func (r Rename) String() string {
-	if r.uninstalls {
+	if r.Uninstalls {
 		return fmt.Sprintf("its %s from %q to %q, which uninstalls the release", r.Part, engine.Truncated(r.From), engine.Truncated(r.To))
 	}
 	return fmt.Sprintf("the %s of its data from %q to %q", r.Part, engine.Truncated(r.From), engine.Truncated(r.To))
@@ -55,7 +55,7 @@ func (r Rename) String() string {
 
 // Consequence is a sentence about the present data.
 func (r Rename) Consequence() string {
-	if r.uninstalls {
+	if r.Uninstalls {
 		return "The present data is lost, except on volume claims that the chart leaves"
 	}
 	return "krop neither moves nor deletes the present data"

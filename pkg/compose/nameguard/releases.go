@@ -14,12 +14,12 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
-// identityOf is empty unless the children of a node are releases with data.
+// identityOf is empty unless the children of a node are releases with data, or say what such a release installs.
 func identityOf(node *engine.Node) []knownkinds.Part {
-	if release := knownkinds.ReleaseOf(node.GVR.GroupResource()); release != nil && engine.HoldsData(node) {
-		return release.Identity
+	if node.Identity == nil {
+		return nil
 	}
-	return nil
+	return node.Identity.Parts
 }
 
 // reinstallation is nil unless the child is a release with data, and the next write makes its controller uninstall it.
@@ -31,11 +31,12 @@ func (g childGuard) reinstallation() (rename *Rename) {
 	next := g.withFieldsOfOthers()
 	for _, part := range identity {
 		change := reservation.Change{Part: part.Of, From: part.Value.Text(g.live), To: part.Value.Text(next)}
-		if change.From == change.To || change.From == "" || change.To == "" {
+		isKnown := change.From != "" && change.To != ""
+		if !isKnown || change.From == change.To || part.HarmlessWhen.Holds(next) {
 			continue
 		}
 		if rename == nil {
-			rename = &Rename{Change: change, uninstalls: true}
+			rename = &Rename{Change: change, Uninstalls: true}
 		}
 		rename.Hash = engine.HashOf(fmt.Sprintf("%s%q", rename.Hash, change))
 	}

@@ -99,13 +99,13 @@ func (p Placer) remainsOn(ctx context.Context, host v1alpha1.HostKey, children [
 		found.created = time.Unix(0, 0) // any child is a better sign
 	}
 	if err != nil {
-		found.unread = true
-		return found
+		return p.unread(found)
 	}
+	isUnread := false
 	for _, a := range children {
 		object, err := at.Get(ctx, plane.Object{GVR: a.node.GVR, Namespace: a.child.Key.Namespace, Name: a.child.Key.Name})
 		if err != nil {
-			found.unread = found.unread || !plane.IsGone(err)
+			isUnread = isUnread || !plane.IsGone(err)
 			continue
 		}
 		created := object.GetCreationTimestamp().Time
@@ -113,6 +113,20 @@ func (p Placer) remainsOn(ctx context.Context, host v1alpha1.HostKey, children [
 			found.created = created
 			found.ofLost = found.ofLost || engine.Marked(object)
 		}
+	}
+	if isUnread {
+		return p.unread(found)
+	}
+	return found
+}
+
+// unread takes an Orphan with data for a sign. The instance then goes to that host, and is rejected until the host answers.
+func (p Placer) unread(found remains) remains {
+	found.unread = true
+	beside := p.Instance.ChildAt(v1alpha1.ObjectKey{Target: v1alpha1.TargetHost})
+	beside.Host = found.host.Name
+	if found.created.IsZero() && p.Neighbours.HasOrphanedData(beside) {
+		found.created, found.ofLost = time.Unix(0, 0), true
 	}
 	return found
 }

@@ -100,6 +100,10 @@ func problemOf(of pass.Instance, f Finding) *Problem {
 		return newProblem(http.StatusUnprocessableEntity, v1alpha1.ReasonChildRejected, f.Err.Error())
 	case errors.As(f.Err, new(OtherData)):
 		return newProblem(http.StatusUnprocessableEntity, v1alpha1.ReasonDataNameChanged, f.Err.Error())
+	case errors.As(f.Err, new(KeepsData)):
+		return newProblem(http.StatusForbidden, v1alpha1.ReasonChildRejected, f.Err.Error())
+	case keepsData(f.Err):
+		return newProblem(http.StatusForbidden, v1alpha1.ReasonChildRejected, "the revision would take protected data from it: end the protection to accept that")
 	case errors.As(f.Err, &exists):
 		return ofExisting(of, f.Key.Target, exists)
 	case isInheritance(f.Err), errors.Is(f.Err, ErrNameReserved), errors.Is(f.Err, ErrNameOfSetup):

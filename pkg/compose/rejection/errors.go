@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -41,6 +42,17 @@ type OtherData string
 
 // Error is for the instance's user.
 func (e OtherData) Error() string { return string(e) }
+
+// KeepsData says why one instance keeps its revision. It is no fault of the revision.
+type KeepsData string
+
+// Error is for the instance's user.
+func (e KeepsData) Error() string { return string(e) }
+
+// keepsData is also true of a nested instance's answer.
+func keepsData(err error) bool {
+	return errors.As(err, new(KeepsData)) || apierrors.HasStatusCause(err, v1alpha1.CauseTypeKeepsData)
+}
 
 // ExistsError says that an object of a child's name exists and isn't the instance's.
 type ExistsError struct {

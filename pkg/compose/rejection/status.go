@@ -60,9 +60,12 @@ func Invalid(of pass.Instance, field, message string) *apierrors.StatusError {
 	return newStatus(of, http.StatusUnprocessableEntity, []metav1.StatusCause{cause})
 }
 
-// AreLocal says whether all findings are conflicts or missing permissions in the consumer's workspace.
+// AreLocal says whether all findings are conflicts or missing permissions in the consumer's workspace, or data that the instance keeps.
 func AreLocal(of pass.Instance, findings []Finding) bool {
 	for _, f := range findings {
+		if keepsData(f.Err) {
+			continue
+		}
 		if f.Key.Target != v1alpha1.TargetConsumer {
 			return false
 		}
@@ -135,6 +138,9 @@ func outcome(code int32) string {
 func causesOf(f Finding, p *Problem) []metav1.StatusCause {
 	if engine.IsPipelineError(f.Err) {
 		return []metav1.StatusCause{{Type: causeType(p.Code), Field: "spec", Message: p.Message}}
+	}
+	if keepsData(f.Err) {
+		return []metav1.StatusCause{{Type: v1alpha1.CauseTypeKeepsData, Field: f.field(), Message: p.Error()}}
 	}
 	if failures := ExpressionErrors(f.Err); len(failures) > 0 {
 		return []metav1.StatusCause{{Type: metav1.CauseTypeFieldValueInvalid, Field: fieldOf(f, failures[0]), Message: p.Message}}

@@ -3,6 +3,7 @@ package protection
 import (
 	"context"
 	"path"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -10,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
@@ -127,6 +129,26 @@ func IsEnding(ctx context.Context, relations Relations, key v1alpha1.InstanceKey
 		return IsEnding(ctx, relations, user.Key, user.Instance)
 	}
 	return false, false, nil
+}
+
+// Ancestors returns the instances that one is part of.
+func Ancestors(ctx context.Context, relations Relations, key v1alpha1.InstanceKey, instance *unstructured.Unstructured) (all []*unstructured.Unstructured, _ error) {
+	for range budget.Nesting.Default {
+		if _, parent := ParentOf(instance); parent == "" {
+			break
+		}
+		users, err := relations.Users(ctx, key.Export, instance)
+		if err != nil {
+			return nil, err
+		}
+		at := slices.IndexFunc(users, func(user User) bool { return user.IsParent })
+		if at < 0 {
+			break
+		}
+		key, instance = users[at].Key, users[at].Instance
+		all = append(all, instance)
+	}
+	return all, nil
 }
 
 func isForced(instance metav1.Object) bool {

@@ -21,7 +21,7 @@ type Class struct {
 }
 
 // MayHaveOwner says whether a garbage collector may delete the child together with another object.
-func (c Class) MayHaveOwner() bool { return c.Mark == v1alpha1.DataNone && !c.Policy.Keeps() }
+func (c Class) MayHaveOwner() bool { return Most(c.Mark) != v1alpha1.DataHeld && !c.Policy.Keeps() }
 
 // ForObject adds what only holds for one of a resource's children. If live is nil, wasBorrowed counts.
 func (c Class) ForObject(live *unstructured.Unstructured, wasBorrowed bool) Class {

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 // planned is a child in the namespace team, or that namespace.
@@ -18,9 +19,10 @@ func planned(group, kind string, holdsData *bool) Child {
 	if resource == namespaces {
 		key.Namespace, key.Name = "", "team"
 	}
+	gvk := schema.GroupVersionKind{Group: group, Version: "v1", Kind: kind}
 	return Child{
-		Key: key, Kind: schema.GroupVersionKind{Group: group, Version: "v1", Kind: kind}, ID: kind, Planned: true,
-		Resource: &Resource{GroupResource: resource, HoldsData: holdsData, Policy: v1alpha1.DeletionDelete},
+		Key: key, Kind: gvk, ID: kind, Planned: true,
+		Resource: &Resource{GroupResource: resource, HoldsData: holdsData, Stateless: knownkinds.HoldsNoData(gvk), Policy: v1alpha1.DeletionDelete},
 	}
 }
 
@@ -59,7 +61,7 @@ func TestClasses(t *testing.T) {
 		children []Child
 		first    string
 	}{
-		"no sign and no safeguard":        {Instance{}, []Child{database}, "false/Detected/Delete"},
+		"no sign and no safeguard":        {Instance{}, []Child{database}, "assumed/Detected/Delete"},
 		"protected":                       {protected, []Child{database}, "true/Presumed/Delete"},
 		"retained beside a password":      {retaining, []Child{database, password}, "true/Presumed/Retain"},
 		"retained after it was recorded":  {retaining, []Child{recorded(password)}, "true//Retain"},
@@ -106,15 +108,35 @@ func TestDataThatMayHaveBeenCreatedBeforeACrashNeedsConsent(t *testing.T) {
 
 func TestAParentsPolicyPresumesDataInANestedInstance(t *testing.T) {
 	for mark, want := range map[[2]string]v1alpha1.DataMark{
-		{v1alpha1.AnnotationDeletionPolicy, "Delete"}: v1alpha1.DataNone,
+		{v1alpha1.AnnotationDeletionPolicy, "Delete"}: v1alpha1.DataAssumed,
 		{v1alpha1.AnnotationDeletionPolicy, "Retain"}: v1alpha1.DataHeld,
 		{v1alpha1.AnnotationReleasedBy, "parent"}:     v1alpha1.DataHeld,
 		{v1alpha1.AnnotationInstanceKept, "true"}:     v1alpha1.DataHeld,
 	} {
 		nested := &unstructured.Unstructured{}
 		v1alpha1.Annotate(nested, mark[0], mark[1])
-		if got := Classify(InstanceOf(nested, v1alpha1.DeletionDelete), database)[0].Mark; got != want {
+		if got := Classify(InstanceOf(nested, []v1alpha1.DeletionPolicy{v1alpha1.DeletionDelete}), database)[0].Mark; got != want {
 			t.Errorf("with %v, the mark is %q, want %q", mark, got, want)
+		}
+	}
+}
+
+func TestANestedInstanceInheritsAPolicyThatItsAPIAllows(t *testing.T) {
+	const del, orphan, retain = v1alpha1.DeletionDelete, v1alpha1.DeletionOrphan, v1alpha1.DeletionRetain
+	for name, c := range map[string]struct {
+		marks map[string]string
+		want  v1alpha1.DeletionPolicy
+	}{
+		"kept":                 {map[string]string{v1alpha1.AnnotationDeletionPolicy: "Orphan"}, orphan},
+		"released":             {map[string]string{v1alpha1.AnnotationReleasedBy: "parent"}, orphan},
+		"against its template": {map[string]string{v1alpha1.AnnotationDeletionPolicy: "Orphan", v1alpha1.AnnotationDataPolicy: "Delete"}, orphan},
+		"its own keeps too":    {map[string]string{v1alpha1.AnnotationDeletionPolicy: "Orphan", v1alpha1.AnnotationDataPolicy: "Retain"}, retain},
+		"forbidden":            {map[string]string{v1alpha1.AnnotationDeletionPolicy: "Retain"}, del},
+	} {
+		nested := &unstructured.Unstructured{}
+		nested.SetAnnotations(c.marks)
+		if got := InstanceOf(nested, []v1alpha1.DeletionPolicy{del, orphan}).DataPolicy; got != c.want || !KeepsData(nested) {
+			t.Errorf("%s: the policy is %s, want %s, and its data to stay in any case", name, got, c.want)
 		}
 	}
 }

@@ -58,6 +58,8 @@ type Resource struct {
 	Stateful bool
 	// Exported says that the kind comes from an APIExport. Its objects may be instances with volumes of their own.
 	Exported bool
+	// Stateless says that the table of known kinds denies data.
+	Stateless bool
 	// Replaceable says that the author lets krop delete a child to update it.
 	Replaceable bool
 }
@@ -80,11 +82,18 @@ func (r Resource) mark() v1alpha1.DataMark {
 		return v1alpha1.DataNone
 	case r.HoldsData != nil, r.Stateful, slices.Contains(volumes, r.GroupResource), IsContainer(r.GroupResource):
 		return v1alpha1.DataHeld
-	case r.Exported:
+	case r.Exported, r.IsUnknown():
 		return v1alpha1.DataAssumed
 	default:
 		return v1alpha1.DataNone
 	}
+}
+
+// IsUnknown says whether the children are custom resources of which nobody has said anything. krop assumes data, so that no edit drops one
+// without a consent. Otherwise they are like children without data.
+func (r Resource) IsUnknown() bool {
+	isAnswered := r.HoldsData != nil || r.Stateful || r.Stateless || r.Exported || r.Replaceable
+	return IsCustom(r.Group) && !IsContainer(r.GroupResource) && !isAnswered
 }
 
 // data is what a child shows by itself, without its instance and its siblings.

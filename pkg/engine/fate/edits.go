@@ -9,8 +9,8 @@ import (
 // NeedsConsent says whether an edit of the blueprint that drops a child needs allow-data-loss. resources are the child's, before and after
 // the edit.
 //
-// The policy makes no difference: if it keeps the object, the instance still goes on without its data. Presumed data needs no consent,
-// since a consumer's protection would then reject the provider's edits.
+// The policy makes no difference: if it keeps the object, the instance still goes on without its data. To be presumed is no reason
+// for a consent, since a consumer's protection would then reject the provider's edits.
 func NeedsConsent(row v1alpha1.ComposedResource, resources ...Resource) bool {
 	// A child is created before its UID is stored, and krop may have crashed in between.
 	isNextToWrite := row.Name != "" && row.Reason == v1alpha1.ReasonNotWritten && row.WaitingFor == ""
@@ -20,10 +20,4 @@ func NeedsConsent(row v1alpha1.ComposedResource, resources ...Resource) bool {
 	}
 	isInRow := row.HoldsData == v1alpha1.DataHeld && row.DataBasis != v1alpha1.DataPresumed
 	return isInRow || slices.ContainsFunc(resources, func(resource Resource) bool { return resource.mark() != v1alpha1.DataNone })
-}
-
-// IsUndeclared says whether neither the author nor the object has shown whether a custom resource holds data.
-func IsUndeclared(row v1alpha1.ComposedResource) bool {
-	data := InRow(row).Data
-	return data == presumed || data == Data{v1alpha1.DataNone, v1alpha1.DataDetected}
 }

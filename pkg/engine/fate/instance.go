@@ -1,6 +1,8 @@
 package fate
 
 import (
+	"slices"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -20,12 +22,15 @@ type Instance struct {
 	StepFailed bool
 }
 
-// InstanceOf reads an instance whose revision has this default data policy. A chosen policy counts even if the blueprint no longer allows
-// it, so that nobody loses data by that edit.
-func InstanceOf(instance metav1.Object, policy v1alpha1.DeletionPolicy) Instance {
-	annotations := instance.GetAnnotations()
-	if chosen := v1alpha1.DeletionPolicy(annotations[v1alpha1.AnnotationDataPolicy]); chosen == v1alpha1.DeletionDelete || chosen.Keeps() {
+// InstanceOf reads an instance whose revision allows these data policies, the default first. A chosen policy counts even if the blueprint
+// no longer allows it, so that nobody loses data by that edit. A parent's only counts if it is allowed: otherwise KeepsData holds.
+func InstanceOf(instance metav1.Object, allowed []v1alpha1.DeletionPolicy) Instance {
+	policy := allowed[0]
+	if chosen := chosenPolicy(instance); chosen == v1alpha1.DeletionDelete || chosen.Keeps() {
 		policy = chosen
+	}
+	if inherited := parentsPolicy(instance); slices.Contains(allowed, inherited) {
+		policy = firstKeeping(policy, inherited)
 	}
 	return Instance{
 		Protected:       IsProtected(instance),
@@ -34,6 +39,41 @@ func InstanceOf(instance metav1.Object, policy v1alpha1.DeletionPolicy) Instance
 		OrphansChildren: orphansChildren(instance),
 		Namespace:       instance.GetNamespace(),
 	}
+}
+
+func chosenPolicy(instance metav1.Object) v1alpha1.DeletionPolicy {
+	return v1alpha1.DeletionPolicy(instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy])
+}
+
+// parentsPolicy is the one with which a parent keeps a nested instance, or has released it; empty if there is none.
+func parentsPolicy(instance metav1.Object) v1alpha1.DeletionPolicy {
+	marks := instance.GetAnnotations()
+	switch marked := v1alpha1.DeletionPolicy(marks[v1alpha1.AnnotationDeletionPolicy]); {
+	case marked.Keeps():
+		return marked
+	case marks[v1alpha1.AnnotationReleasedBy] == "":
+		return ""
+	case marks[v1alpha1.AnnotationRetained] != "":
+		return v1alpha1.DeletionRetain
+	default:
+		return v1alpha1.DeletionOrphan
+	}
+}
+
+// InheritSafeguards gives a nested instance the marks that an instance above it is about to pass on.
+func InheritSafeguards(nested, ancestor metav1.Object) {
+	if IsProtected(ancestor) {
+		v1alpha1.Annotate(nested, v1alpha1.AnnotationInstanceProtected, "true")
+	}
+	isData := nested.GetAnnotations()[v1alpha1.AnnotationHoldsData] != string(v1alpha1.DataNone)
+	if isData && chosenPolicy(ancestor).Keeps() && !IsGuardedByParent(nested) {
+		v1alpha1.Annotate(nested, v1alpha1.AnnotationInstanceKept, "true")
+	}
+}
+
+// ChangesPolicy says whether an update changes the data policy that an instance chooses or inherits.
+func ChangesPolicy(old, updated metav1.Object) bool {
+	return chosenPolicy(old) != chosenPolicy(updated) || parentsPolicy(old) != parentsPolicy(updated)
 }
 
 func orphansChildren(instance metav1.Object) bool {
@@ -66,9 +106,7 @@ func (i Instance) guardsData() bool {
 
 // IsGuardedByParent says whether a policy keeps or has kept a nested instance, or one that it is part of.
 func IsGuardedByParent(instance metav1.Object) bool {
-	marks := instance.GetAnnotations()
-	isKept := v1alpha1.DeletionPolicy(marks[v1alpha1.AnnotationDeletionPolicy]).Keeps() || marks[v1alpha1.AnnotationReleasedBy] != ""
-	return isKept || IsInKeptInstance(instance)
+	return parentsPolicy(instance) != "" || IsInKeptInstance(instance)
 }
 
 // IsInKeptInstance says whether IsGuardedByParent was true of a child's instance when it was last written.

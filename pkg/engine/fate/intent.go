@@ -2,6 +2,7 @@ package fate
 
 import (
 	"cmp"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -25,8 +26,10 @@ type Update struct {
 	// By is CauseInstanceChanged for a user. A parent passes on its own cause.
 	By            v1alpha1.Cause
 	Before, After Demand
-	// Destructive says that writing the child may delete data: it is replaced, or is an instance itself.
+	// Destructive says that writing the child deletes or renames data: it is replaced, or is an instance whose own update does so.
 	Destructive bool
+	// Kept says that a policy keeps the child's data. No consent is asked for then, so the end of that policy must not delete it.
+	Kept bool
 	// The desired hashes are empty where there is no such object.
 	HashBefore, HashAfter, HashLive string
 }
@@ -40,6 +43,9 @@ func AfterUpdate(row *v1alpha1.ComposedResource, update Update) {
 	case [2]Demand{Wanted, Dropped}:
 		// This permits deleting data. Both plans are decided, and only the spec differs, so nothing else can have dropped the child.
 		row.Cause = update.By
+		if update.Kept {
+			row.Cause = unrequested(update.By)
+		}
 	case [2]Demand{Wanted, Undecided}, [2]Demand{Dropped, Undecided}:
 		// Anything may drop the child before the wait ends. The update may also have taken an earlier request back.
 		row.Cause = unrequested(row.Cause, update.By)
@@ -47,7 +53,8 @@ func AfterUpdate(row *v1alpha1.ComposedResource, update Update) {
 		// The old spec might have dropped it too.
 		row.Cause = cmp.Or(row.Cause, unrequested(update.By))
 	case [2]Demand{Undecided, Undecided}:
-		if row.Cause == v1alpha1.CauseInstanceChanged { // the update may have taken it back
+		// The update may drop it when the wait ends, or may have taken an earlier request back.
+		if row.Cause == "" || row.Cause == v1alpha1.CauseInstanceChanged {
 			row.Cause = unrequested(update.By)
 		}
 	case [2]Demand{Wanted, Wanted}:
@@ -62,16 +69,19 @@ func AfterUpdate(row *v1alpha1.ComposedResource, update Update) {
 // unrequested is the cause of a child that nobody is known to have dropped. It keeps at least as much as each of the given ones.
 func unrequested(causes ...v1alpha1.Cause) v1alpha1.Cause {
 	for _, cause := range causes {
-		if cause == v1alpha1.CauseRevisionChanged || cause == v1alpha1.CauseDependencyExcluded { // these also keep assumed data
+		if cause == v1alpha1.CauseRevisionChanged || cause == v1alpha1.CauseDependencyExcluded {
 			return cause
 		}
 	}
-	return v1alpha1.CauseReferenceChanged
+	if slices.Contains(causes, v1alpha1.CauseInstanceChanged) || slices.Contains(causes, v1alpha1.CauseNoConsent) {
+		return v1alpha1.CauseNoConsent
+	}
+	return v1alpha1.CauseReferenceChanged // only this one lets assumed data go
 }
 
 // FollowsUpdate says whether an update has dropped a child, or has made it wait.
 func FollowsUpdate(row v1alpha1.ComposedResource) bool {
-	return row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseReferenceChanged
+	return row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseNoConsent || row.Cause == v1alpha1.CauseReferenceChanged
 }
 
 // Revision is what another revision does to one child.
@@ -119,12 +129,24 @@ func Drop(row *v1alpha1.ComposedResource, revisionHasResource bool) {
 	}
 }
 
-// YieldToParent ends the request to drop a child of a nested instance that its parent keeps. The policy may have come after the request.
+// YieldToParent ends the request to drop a child of a nested instance that its parent keeps. The policy may have come after the request,
+// and the instance's own API may not allow it.
 func YieldToParent(row *v1alpha1.ComposedResource, instance metav1.Object) {
 	hasParent := instance.GetLabels()[v1alpha1.LabelInstanceUID] != ""
-	if row.Cause == v1alpha1.CauseInstanceChanged && hasParent && IsGuardedByParent(instance) {
-		row.Cause = unrequested()
+	switch {
+	case !IsGuardedByParent(instance):
+	case row.Cause == v1alpha1.CauseInstanceChanged && hasParent: // a released instance is its user's
+		row.Cause = v1alpha1.CauseNoConsent
+	case row.Cause == v1alpha1.CauseDataLossAllowed:
+		row.Cause = v1alpha1.CauseRevisionChanged
 	}
+}
+
+// HasNewRequest says whether a write has asked for a destructive update of a child, or for other outside names.
+func HasNewRequest(before, after v1alpha1.ComposedResource) bool {
+	hasNewHash := after.RequestedHash != "" && after.RequestedHash != before.RequestedHash
+	hasNewNames := after.RequestedNames != "" && after.RequestedNames != before.RequestedNames
+	return hasNewHash || hasNewNames
 }
 
 // EndCause is for a child that is wanted again.

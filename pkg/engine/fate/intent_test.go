@@ -54,3 +54,12 @@ func TestAWaitHidesNeitherASideEffectNorTheRevisionOfAParent(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUpdateDuringAWaitIsNotTakenForAChangeOfWhatIsRead(t *testing.T) {
+	row := v1alpha1.ComposedResource{}
+	AfterUpdate(&row, Update{By: v1alpha1.CauseInstanceChanged, Before: Undecided, After: Undecided})
+	Drop(&row, true)
+	if row.Cause != v1alpha1.CauseNoConsent {
+		t.Errorf("got the cause %s, with which assumed data may go", row.Cause)
+	}
+}

@@ -3,10 +3,7 @@ package fate
 import (
 	"slices"
 
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 // SkipsStep says whether a resource with beforeDeletion is not to run, since policies keep all of its inputs or all data of the
@@ -36,14 +33,16 @@ const (
 	CertainStepData
 )
 
-// StepDataOf judges a resource, or one of its children.
-func StepDataOf(data Data, kind schema.GroupVersionKind, resource schema.GroupResource, isGenerated bool) StepData {
+// StepDataOf judges what a resource, or one of its children, shows.
+func StepDataOf(data Data, of Resource, isGenerated bool) StepData {
 	switch {
-	case isGenerated, IsContainer(resource):
+	case isGenerated, IsContainer(of.GroupResource):
 		return NoStepData
+	case data.Mark == v1alpha1.DataAssumed && of.IsUnknown():
+		return PossibleStepData
 	case data.Mark != v1alpha1.DataNone:
 		return CertainStepData
-	case data.IsOpen() && !knownkinds.HoldsNoData(kind):
+	case data.IsOpen() && !of.Stateless:
 		return PossibleStepData
 	default:
 		return NoStepData

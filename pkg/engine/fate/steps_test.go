@@ -9,7 +9,7 @@ import (
 func TestAnUndeclaredCustomResourceCountsAsDataOfAStepButExcusesNone(t *testing.T) {
 	kind := schema.GroupVersionKind{Group: "operator.example.com", Version: "v1", Kind: "Database"}
 	resource := Resource{GroupResource: schema.GroupResource{Group: kind.Group, Resource: "databases"}}
-	undeclared := StepDataOf(resource.Data(), kind, resource.GroupResource, false)
+	undeclared := StepDataOf(resource.Data(), resource, false)
 	if !OmissionFails([]StepResource{{Data: undeclared, HasChild: true}}) {
 		t.Error("it is deleted without its step")
 	}
@@ -17,7 +17,7 @@ func TestAnUndeclaredCustomResourceCountsAsDataOfAStepButExcusesNone(t *testing.
 		t.Error("other data is deleted without the step, since this one never existed")
 	}
 	resource.HoldsData = new(false)
-	if OmissionFails([]StepResource{{Data: StepDataOf(resource.Data(), kind, resource.GroupResource, false), HasChild: true}}) {
+	if OmissionFails([]StepResource{{Data: StepDataOf(resource.Data(), resource, false), HasChild: true}}) {
 		t.Error("it fails a step although its author says that it holds no data")
 	}
 }

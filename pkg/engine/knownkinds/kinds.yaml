@@ -104,8 +104,7 @@
     namespaceLabel: helm.toolkit.fluxcd.io/namespace
     target: spec.targetNamespace
     elsewhereWhen: has(spec.kubeConfig)
-    keepsWhen: metadata.annotations["helm.sh/resource-policy"] == "keep"
-    identityFields: [spec.targetNamespace, spec.storageNamespace, spec.releaseName, spec.chart.spec.chart]
+    identityFields: [spec.targetNamespace, spec.storageNamespace, spec.releaseName, spec.chart.spec.chart, spec.chart.spec.url, spec.chartRef.name]
     identity:
     - of: target namespace
       value: 'spec.?targetNamespace.orValue("") != "" ? spec.targetNamespace : metadata.namespace'
@@ -113,9 +112,22 @@
       value: 'spec.?storageNamespace.orValue("") != "" ? spec.storageNamespace : metadata.namespace'
     - of: release name
       value: 'spec.?releaseName.orValue("") != "" ? spec.releaseName : spec.?targetNamespace.orValue("") != "" ? spec.targetNamespace + "-" + metadata.name : metadata.name'
-    # In other sources, this field is a path, and the chart's name is in its files.
+    # The chart's name is in its files. It is usually the last part of its path or address, except in the name of an archive.
     - of: chart
-      value: 'spec.chart.spec.sourceRef.kind == "HelmRepository" ? spec.chart.spec.chart : ""'
+      value: 'spec.chart.spec.?chart.orValue(spec.chart.spec.?url.orValue("")).split("/").filter(part, part != "" && !part.endsWith(".tgz")).last().orValue("")'
+      harmlessWhen: &inPlace spec.upgrade.chartNameChangeStrategy == "InPlaceUpdate"
+    - of: chart's source
+      value: spec.chartRef.name
+      harmlessWhen: *inPlace
+    source:
+      when: has(spec.chartRef) && spec.?upgrade.?chartNameChangeStrategy.orValue("") != "InPlaceUpdate"
+      group: source.toolkit.fluxcd.io
+      kinds: [HelmChart, OCIRepository]
+      identityFields: [spec.chart, spec.url]
+      identity:
+      - of: chart
+        value: 'spec.?chart.orValue(spec.?url.orValue("")).split("/").filter(part, part != "" && !part.endsWith(".tgz")).last().orValue("")'
+      repair: set spec.upgrade.chartNameChangeStrategy to InPlaceUpdate
     name:
       field: spec.releaseName
       otherwise: [spec.targetNamespace, metadata.name]
@@ -132,7 +144,17 @@
     namespaceLabel: kustomize.toolkit.fluxcd.io/namespace
     target: spec.targetNamespace
     elsewhereWhen: has(spec.kubeConfig)
-    keepsWhen: '[metadata.?labels, metadata.?annotations].exists(marks, marks[?"kustomize.toolkit.fluxcd.io/prune"].orValue("") in ["disabled", "Disabled"])'
+    identityFields: [spec.targetNamespace, spec.namePrefix, spec.nameSuffix]
+    identity:
+    - of: target namespace
+      value: 'spec.?targetNamespace.orValue("") != "" ? spec.targetNamespace : "(none)"'
+      harmlessWhen: &unpruned spec.prune == false
+    - of: name prefix
+      value: 'spec.?namePrefix.orValue("") != "" ? spec.namePrefix : "(none)"'
+      harmlessWhen: *unpruned
+    - of: name suffix
+      value: 'spec.?nameSuffix.orValue("") != "" ? spec.nameSuffix : "(none)"'
+      harmlessWhen: *unpruned
 
 - name: Flux notifications
   source: https://github.com/fluxcd/flux2/tree/main/cmd/flux

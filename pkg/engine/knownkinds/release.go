@@ -13,20 +13,37 @@ type Release struct {
 	Target Path `json:"target"`
 	// ElsewhereWhen says that it installs into another cluster.
 	ElsewhereWhen Expression `json:"elsewhereWhen"`
-	// KeepsWhen says of an installed object that it stays when the release goes.
-	KeepsWhen Expression `json:"keepsWhen"`
-	// Identity are the values whose change uninstalls the release.
-	Identity []Part `json:"identity"`
-	// IdentityFields are those of the spec that Identity reads.
-	IdentityFields []Path `json:"identityFields"`
+	Identity
+	// Source is nil unless another object can say what is installed.
+	Source *ReleaseSource `json:"source"`
 	// Name is nil unless installed objects are named after the release.
 	Name *ReleaseName `json:"name"`
+}
+
+// Identity is what a controller can only change by uninstalling a release, or by pruning its objects.
+type Identity struct {
+	Parts []Part `json:"identity"`
+	// Fields are those of the spec that the parts read.
+	Fields []Path `json:"identityFields"`
 }
 
 // Part is one value of an identity. An empty one is not known.
 type Part struct {
 	Of    string     `json:"of"`
 	Value Expression `json:"value"`
+	// HarmlessWhen says of the new object that the change uninstalls nothing.
+	HarmlessWhen Expression `json:"harmlessWhen"`
+}
+
+// ReleaseSource is an object that a release refers to, and that has a part of its identity.
+type ReleaseSource struct {
+	// When says of a template that a change of its source uninstalls it.
+	When  Expression `json:"when"`
+	Group string     `json:"group"`
+	Kinds []string   `json:"kinds"`
+	Identity
+	// Repair is for a blueprint that does not write the source.
+	Repair string `json:"repair"`
 }
 
 // ReleaseName says when two consumers' releases can get in each other's way. Such names are not reserved.

@@ -12,6 +12,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 	"go.opendefense.cloud/krop/pkg/engine/variables"
 )
 
@@ -200,6 +201,8 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	}
 	choosers{checker: checker, graph: graph, instanceSpec: visible, known: map[*expression]chooser{}}.noteReserved()
 	c.noteStatusReads(nodes)
+	noteOverwrites(nodes)
+	ofReleases := c.noteIdentities(nodes)
 	ofSecrets := append(checker.guardReferences(graph, visible, nodes), checker.seededSecrets(graph, visible)...)
 	ofSharing := checker.checkSeparation(graph, visible)
 	graph.complete(nodes)
@@ -215,7 +218,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Isolates:  graph.isolates,
 		Graph:     c.inReadVersion(graph, crd, conversion),
 		Limits:    c.limits,
-		Warnings:  slices.Concat(checker.autoscaled(graph), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.ownNamespaceTemplates(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes), ofSharing, ofSteps, ofDefaults, checker.slips.warnings),
+		Warnings:  slices.Concat(checker.autoscaled(graph), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.ownNamespaceTemplates(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes), ofSharing, ofSteps, ofReleases, ofDefaults, checker.slips.warnings),
 
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,
@@ -303,7 +306,7 @@ func (r *resource) node() engine.Node {
 	}
 	if r.kind != nil {
 		out.GVR, out.Namespaced = r.kind.GVR, r.kind.Namespaced
-		out.Stateful = r.isStateful()
+		out.Stateful, out.Stateless = r.isStateful(), knownkinds.HoldsNoData(r.gvk())
 	}
 	out.Managed, out.Shared = r.isManaged(), r.Shared
 	out.ExposesMessages, out.ExposesLogs = slices.Contains(r.Expose, v1alpha1.ExposeMessages), slices.Contains(r.Expose, v1alpha1.ExposeLogs)

@@ -106,7 +106,7 @@ func TestAnUnknownKindGetsOneWarningWhoseLinesEndIt(t *testing.T) {
 		fmt.Sprintf(conditions, "type: {type: string, enum: [Idle]}, status: {type: string}"): false,
 	} {
 		warnings := compileOperated(t, "a.io", status, "").AllWarnings()
-		if len(warnings) != 1 || !strings.Contains(warnings[0].Message, "holdsData") {
+		if len(warnings) != 1 {
 			t.Fatalf("%s: got %v", status, warnings)
 		}
 		_, line, _ := strings.Cut(warnings[0].Message, "For example, ")
@@ -114,7 +114,7 @@ func TestAnUnknownKindGetsOneWarningWhoseLinesEndIt(t *testing.T) {
 			t.Errorf("%s: the warning is %s", status, warnings[0].Message)
 		}
 		line = cmp.Or(line, whenRunning)
-		followed := compileOperated(t, "a.io", status, "holdsData: false\n    "+line)
+		followed := compileOperated(t, "a.io", status, line)
 		if left := followed.AllWarnings(); len(left) > 0 || !followed.Nodes[0].HasReadyWhen {
 			t.Errorf("%s: after adding %q, got %v", status, line, left)
 		}

@@ -105,7 +105,7 @@ func stepDataOf(n engine.Node) fate.StepData {
 	if n.External || n.BeforeDeletion > 0 {
 		return fate.NoStepData
 	}
-	return fate.StepDataOf(n.Declared().Data(), n.GVK, n.GVR.GroupResource(), len(n.Generated) > 0)
+	return fate.StepDataOf(n.Declared().Data(), *n.Declared(), len(n.Generated) > 0)
 }
 
 // needed adds the optional resources on which it depends whether the step has an object.

@@ -21,6 +21,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/compat"
 	"go.opendefense.cloud/krop/pkg/engine/composite"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
 	"go.opendefense.cloud/krop/pkg/engine/variables"
@@ -60,21 +61,21 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 	switch {
 	case err != nil, !use.isCertain() && use.doubt == nil:
 		return err
-	case renaming != nil && use.instances > 0: // the annotation may be left from an edit of the schema, and is no consent to lose data
+	case renaming != nil && use.instances > 0: // a consent to break clients is none to lose data
 		renaming.Detail += fmt.Sprintf(" (%s): undo this change, or publish it as a new blueprint with another group or kind", use)
 		if composite.Of(&before.Spec) == nil {
 			renaming.Detail += ". A blueprint without this field keeps running: edit it by hand, and do not import it again"
 		}
 		return invalid(before.Name, field.ErrorList{renaming})
-	case consentToBreak(after) != "":
-		warning.AddWarning(ctx, "", allowed(breaks, use.String(), consentToBreak(after)))
+	case mayBreak(w.consent, after):
+		warning.AddWarning(ctx, "", allowed(breaks, use.String()))
 		return nil
 	case !use.isCertain():
-		return registry.Unavailable(fmt.Sprintf("the change of %s would break clients (%s): try again, or set the annotation %s to %q",
-			breaks[0].Field, use, v1alpha1.AnnotationAllowBreaking, "true"), fmt.Errorf("%w: %w", plane.ErrNotReachable, use.doubt))
+		return registry.Unavailable(fmt.Sprintf("the change of %s would break clients (%s): try again, or %s",
+			breaks[0].Field, use, howToBreak(w.consent, after)), fmt.Errorf("%w: %w", plane.ErrNotReachable, use.doubt))
 	}
-	return invalid(before.Name, append(breaks, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowBreaking),
-		fmt.Sprintf("the change breaks existing instances or clients (%s): keep these fields and add new ones, or set this annotation to %q", use, "true"))))
+	return invalid(before.Name, append(breaks, field.Forbidden(consent.Breaking.Field(),
+		fmt.Sprintf("the change breaks existing instances or clients (%s): keep these fields and add new ones, or %s", use, howToBreak(w.consent, after)))))
 }
 
 // breaksOf are the breaking changes of each version, compared with what the same version was before, by the field of the blueprint that they
@@ -153,7 +154,7 @@ func fieldsOf(crd *apiextensionsv1.CustomResourceDefinition) versionFields {
 // maxWarned is how many changes a warning names: kubectl prints it on every apply.
 const maxWarned = 10
 
-func allowed(breaks field.ErrorList, use, annotation string) string {
+func allowed(breaks field.ErrorList, use string) string {
 	var changes []string
 	for _, change := range breaks[:min(len(breaks), maxWarned)] {
 		changes = append(changes, change.Field+": "+change.Detail)
@@ -162,7 +163,7 @@ func allowed(breaks field.ErrorList, use, annotation string) string {
 		changes = append(changes, fmt.Sprintf("and %d more", more))
 	}
 	return fmt.Sprintf("the change breaks existing instances or clients (%s), and the annotation %s allows it: %s",
-		use, annotation, strings.Join(changes, "; "))
+		use, v1alpha1.AnnotationAllowBreaking, strings.Join(changes, "; "))
 }
 
 // usedBy is what was found of those who rely on a blueprint's kind.

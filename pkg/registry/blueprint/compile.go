@@ -96,7 +96,7 @@ func (c *Compiler) compileAt(ctx context.Context, stage kro.Stage, workspace log
 	if err := c.addOrigins(ctx, program, schemas); err != nil {
 		return nil, err
 	}
-	return &Compiled{Program: program, kinds: kinds.ofRevision(program), mayLoseData: blueprint.AllowedDataLoss()}, nil
+	return &Compiled{Program: program, kinds: kinds.ofRevision(program), mayLoseData: blueprint.Status.PendingDataLoss}, nil
 }
 
 // schemasOf reads the kinds of a blueprint's planes.

@@ -2,42 +2,58 @@ package blueprint
 
 import (
 	"slices"
-	"strings"
+	"strconv"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 )
 
-// takeConsents removes the annotations for one write from the object that is stored. They stay in its decoded blueprint, for the checks.
-// A consent to lose data is also part of the revision, which may be stored after a pause or a restart. Until then the status has it.
-func takeConsents(object *unstructured.Unstructured, blueprint *v1alpha1.ResourceGraphDefinition, stage kro.Stage) error {
-	if value, isGiven := blueprint.Annotations[v1alpha1.AnnotationAllowBreakingOnce]; isGiven && value != "true" {
-		at := field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowBreakingOnce)
-		return invalid(blueprint.Name, field.ErrorList{field.NotSupported(at, value, []string{"true"})})
+// takeConsents removes the annotations for one write from the object that is stored. A consent to lose data is also part of the revision,
+// which may be stored after a pause or a restart. Until then the status has it.
+func (w *write) takeConsents(object, old *unstructured.Unstructured, blueprint *v1alpha1.ResourceGraphDefinition, stage kro.Stage) error {
+	w.consent = consent.Take(object, old)
+	if err := consent.CheckOnce(blueprint); err != nil {
+		return invalid(blueprint.Name, field.ErrorList{err})
 	}
-	unstructured.RemoveNestedField(object.Object, "metadata", "annotations", v1alpha1.AnnotationAllowBreakingOnce)
-	unstructured.RemoveNestedField(object.Object, "metadata", "annotations", v1alpha1.AnnotationAllowDataLossOnce)
 	status := &blueprint.Status
 	if stage == kro.Submitted {
 		status.PendingDataLoss = nil // it was for another graph
 	}
-	named := strings.Fields(strings.ReplaceAll(blueprint.Annotations[v1alpha1.AnnotationAllowDataLossOnce], ",", " "))
-	if len(named) > 0 && status.ObservedSpecHash != engine.SpecHash(blueprint.Spec) {
-		status.PendingDataLoss = slices.Compact(slices.Sorted(slices.Values(append(named, status.PendingDataLoss...))))
+	if status.ObservedSpecHash == engine.SpecHash(blueprint.Spec) {
+		return nil
 	}
+	for _, value := range slices.Concat(consent.Split(w.consent.After[consent.DataLoss.Key]), w.consent.Added(consent.DataLoss)) {
+		if id := consent.Word(value); w.consent.Accepts(consent.DataLoss, tie(blueprint, id)) {
+			status.PendingDataLoss = append(status.PendingDataLoss, id)
+		}
+	}
+	status.PendingDataLoss = slices.Compact(slices.Sorted(slices.Values(status.PendingDataLoss)))
 	return nil
 }
 
-// consentToBreak is the annotation that allows a breaking change; empty if none does.
-func consentToBreak(blueprint *v1alpha1.ResourceGraphDefinition) string {
-	for _, key := range []string{v1alpha1.AnnotationAllowBreaking, v1alpha1.AnnotationAllowBreakingOnce} {
-		if blueprint.Annotations[key] == "true" {
-			return key
-		}
+// tie is the consent for the step from the present revision to this graph. The same edit needs another one after a rollback.
+func tie(blueprint *v1alpha1.ResourceGraphDefinition, word string) string {
+	return consent.Tie(word, strconv.FormatInt(blueprint.Status.Revision, 10), engine.SpecHash(blueprint.Spec))
+}
+
+// tieAll is tie for the ids of resources.
+func tieAll(blueprint *v1alpha1.ResourceGraphDefinition, ids []string) (tied []string) {
+	for _, id := range ids {
+		tied = append(tied, tie(blueprint, id))
 	}
-	return ""
+	return tied
+}
+
+func mayBreak(by consent.Write, blueprint *v1alpha1.ResourceGraphDefinition) bool {
+	return by.Accepts(consent.Breaking, tie(blueprint, consent.Yes))
+}
+
+// howToBreak ends the rejection of a breaking change.
+func howToBreak(by consent.Write, blueprint *v1alpha1.ResourceGraphDefinition) string {
+	return by.Advice(consent.Breaking, []string{tie(blueprint, consent.Yes)})
 }

@@ -17,6 +17,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/nameguard"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/claimscope"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -67,14 +68,13 @@ func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructur
 		w.unlock() // nothing is written, so that nobody has to wait for the answer
 	}
 	if !w.dryRun || registry.OnlyChecks(ctx) {
-		candidates = worthPlanning(candidates)
+		candidates = slices.DeleteFunc(candidates, func(each candidate) bool { return len(each.atStake()) == 0 })
 	}
 	p.run(ctx, candidates, sum.add)
 	if w.dryRun {
 		w.changes = sum.result()
 		w.changes.Awaiting, _, w.changes.Claims = w.Consumers.Awaited(edited.Export, claimscope.Needs(edited))
 	}
-	warnOfDropped(ctx, sum)
 	return w.checkData(ctx, after, sum)
 }
 
@@ -96,10 +96,13 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 	var allowed, missing []string
 	does := "leaves data behind under its present name"
 	for _, id := range slices.Sorted(maps.Keys(sum.lost)) {
-		if sum.lost[id].rename == nil {
+		switch of := sum.lost[id]; {
+		case of.isRun && len(sum.lost) == 1:
+			does = "may overwrite data"
+		case of.rename == nil || of.rename.Uninstalls:
 			does = "deletes objects that hold data"
 		}
-		if after.MayLoseData(id) {
+		if slices.Contains(after.Status.PendingDataLoss, id) {
 			allowed = append(allowed, id)
 			continue
 		}
@@ -113,15 +116,19 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 		warning.AddWarning(ctx, "", fmt.Sprintf("the change %s, and the annotation %s allows it: %s",
 			does, v1alpha1.AnnotationAllowDataLoss, strings.Join(allowed, ", ")))
 	}
-	if len(losses) == 0 || registry.AsksForChanges(ctx) { // the answer says it
+	if len(losses) == 0 {
+		return nil
+	}
+	tied := tieAll(after, append(allowed, missing...))
+	if registry.AsksForChanges(ctx) { // the answer says it
+		w.asks = tied
 		return nil
 	}
 	if w.dryRun {
 		w.warnOfChanges(ctx)
 	}
-	return invalid(after.Name, append(losses, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowDataLoss),
-		fmt.Sprintf("the change %s: keep these resources with their names and targets, or accept the loss by setting this annotation to %q",
-			does, strings.Join(append(allowed, missing...), ",")))))
+	return invalid(after.Name, append(losses, field.Forbidden(consent.DataLoss.Field(),
+		fmt.Sprintf("the change %s: keep these resources as they are, or to accept the loss, %s", does, w.consent.Advice(consent.DataLoss, tied)))))
 }
 
 // loss is how many instances lose the data of one resource.
@@ -132,6 +139,8 @@ type loss struct {
 	example    string
 	// rename is set if the example keeps its child, which would name other data.
 	rename *nameguard.Rename
+	// isRun says that the resource runs again.
+	isRun bool
 	// isReleased says that a policy keeps some of the objects.
 	isReleased bool
 	// pipelineError is why the pipeline has given no answer for the example, if that is what keeps its fate unknown.
@@ -142,6 +151,10 @@ type loss struct {
 
 // String is the detail of a field error.
 func (l *loss) String() string {
+	if l.isRun {
+		return fmt.Sprintf("the change repeats a run that has succeeded in %s, for example %s. If that is harmless, set holdsData: false on the resource",
+			v1alpha1.Count(l.certain+l.possible, "instance"), l.example)
+	}
 	if l.rename != nil {
 		return fmt.Sprintf("the change takes the data from %s: for %s, it changes %s", v1alpha1.Count(l.certain+l.possible, "instance"), l.example, l.rename)
 	}

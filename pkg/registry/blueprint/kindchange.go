@@ -12,6 +12,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/engine/kindfields"
 )
 
@@ -23,7 +24,7 @@ func followsKind(blueprint *v1alpha1.ResourceGraphDefinition, served *engine.Pro
 // checkKindChange is the check of edits for a program that no write has examined. The kind that the schema takes fields from may have
 // changed, also since an edit that is not published yet.
 func (s *stores) checkKindChange(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, served, next *engine.Program) error {
-	if served == nil || blueprint.Spec.Schema.From == nil || consentToBreak(blueprint) != "" {
+	if served == nil || blueprint.Spec.Schema.From == nil || mayBreak(consent.Stored(blueprint), blueprint) {
 		return nil
 	}
 	breaks := breaksOf(blueprint, fieldsOf(served.CRD), fieldsOf(next.CRD))
@@ -37,9 +38,9 @@ func (s *stores) checkKindChange(ctx context.Context, blueprint *v1alpha1.Resour
 	if !use.isCertain() && use.doubt == nil {
 		return nil
 	}
-	return invalid(blueprint.Name, append(breaks, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowBreaking),
-		fmt.Sprintf("with the present kind of resource %q, the API changes in a way that breaks existing instances or clients: set this annotation to %q to publish the change",
-			blueprint.Spec.Schema.From.Resource, "true"))))
+	return invalid(blueprint.Name, append(breaks, field.Forbidden(consent.Breaking.Field(),
+		fmt.Sprintf("with the present kind of resource %q, the API changes in a way that breaks existing instances or clients: to publish the change, %s",
+			blueprint.Spec.Schema.From.Resource, howToBreak(consent.Stored(blueprint), blueprint)))))
 }
 
 // uncomparedChoice counts any change of a schema as breaking if the fields that it has taken from a kind are not known.

@@ -73,9 +73,11 @@ type candidate struct {
 	origin   origin
 	// data are the children whose data the instance may lose.
 	data []v1alpha1.ComposedResource
-	// undeclared are the custom resources that it may lose, and of which nobody knows whether they hold data.
-	undeclared []v1alpha1.ComposedResource
+	// runs are the children that may overwrite data if they run again.
+	runs []v1alpha1.ComposedResource
 }
+
+func (c candidate) atStake() []v1alpha1.ComposedResource { return slices.Concat(c.data, c.runs) }
 
 // candidates returns the instances in the order in which to look at them: first those that may lose data. Each part is in the order of
 // UIDs, which are random, so that however many there is time for, they are a random sample.
@@ -91,7 +93,7 @@ func (p *preview) candidates(ctx context.Context) ([]candidate, error) {
 		}
 	}
 	slices.SortFunc(found, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(min(len(b.data), 1), min(len(a.data), 1)), cmp.Compare(a.instance.GetUID(), b.instance.GetUID()))
+		return cmp.Or(cmp.Compare(min(len(b.data)+len(b.runs), 1), min(len(a.data)+len(a.runs), 1)), cmp.Compare(a.instance.GetUID(), b.instance.GetUID()))
 	})
 	return found, nil
 }
@@ -100,8 +102,10 @@ func (p *preview) candidates(ctx context.Context) ([]candidate, error) {
 func (p *preview) candidate(ctx context.Context, instance *unstructured.Unstructured) candidate {
 	composition, _ := engine.CompositionOf(instance) // krop has written it
 	from := p.originOf(ctx, instance, composition)
-	atRisk := slices.DeleteFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool { return from.risk(row) == engine.RiskNone })
-	return candidate{instance: instance, origin: from, data: engine.DataOf(atRisk, from.program, p.edited), undeclared: undeclaredIn(atRisk)}
+	atRisk := slices.DeleteFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool {
+		return p.isAllowed(from, row) || from.risk(row) == engine.RiskNone
+	})
+	return candidate{instance: instance, origin: from, data: engine.DataOf(atRisk, from.program, p.edited), runs: engine.RunsOf(atRisk, p.edited)}
 }
 
 // losing names the resources of those rows that don't stay with the edit.
@@ -120,8 +124,6 @@ type effect struct {
 	lost []string
 	// renamed has those of them whose child stays, and would name other data.
 	renamed map[string]*nameguard.Rename
-	// dropped names the resources that lose undeclared children.
-	dropped []string
 	// lostStatus names the fields of the status that would have no value any more.
 	lostStatus []string
 	// exact are the children outside of the consumer's workspace whose names krop doesn't make unique.
@@ -192,7 +194,7 @@ func (p *preview) run(ctx context.Context, candidates []candidate, each func(eff
 }
 
 func (p *preview) effect(ctx context.Context, of candidate) effect {
-	out := effect{candidate: of, lost: resourcesOf(of.data)}
+	out := effect{candidate: of, lost: resourcesOf(of.atStake())}
 	if ctx.Err() != nil {
 		return out
 	}
@@ -202,10 +204,9 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	}
 	out.examined, out.failure = true, err
 	if result != nil {
-		of = of.withSigns(result.Seen)
-		out.candidate = of
 		out.renamed = p.renaming(ctx, result, of)
-		out.lost = sets.List(sets.KeySet(out.renamed).Insert(p.losing(result.Plan, of.origin, of.data)...))
+		repeated := slices.DeleteFunc(slices.Clone(of.runs), func(row v1alpha1.ComposedResource) bool { return result.Plan.RepeatsRun(row) == engine.RepeatsNot })
+		out.lost = sets.List(sets.KeySet(out.renamed).Insert(p.losing(result.Plan, of.origin, of.data)...).Insert(resourcesOf(repeated)...))
 		out.exact, out.host = exactChildren(result.Plan), result.Plan.Host
 		if failure := result.Plan.PipelineError; failure != nil {
 			out.pipelineError = failure
@@ -214,7 +215,6 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	if err == nil {
 		out.changes, out.lostStatus = result.Changes, lostStatus(of.instance, result.Instance)
 		p.countClaimed(of.instance, out.changes)
-		out.dropped = p.losing(result.Plan, of.origin, of.undeclared)
 	}
 	return out
 }

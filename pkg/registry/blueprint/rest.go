@@ -27,6 +27,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/claimscope"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -51,6 +52,9 @@ func (r *REST) Records() *registry.Records { return r.stores.records }
 // write is one create or update.
 type write struct {
 	*REST
+	consent consent.Write
+	// asks is the consent that the write lacks, for the answer to a preview.
+	asks     []string
 	key      v1alpha1.InstanceKey
 	dryRun   bool
 	unlock   func()
@@ -123,7 +127,7 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 		return apierrors.NewBadRequest(err.Error())
 	}
 	stage := stageOf(blueprint, old)
-	if err := takeConsents(object, blueprint, stage); err != nil {
+	if err := w.takeConsents(object, old, blueprint, stage); err != nil {
 		return err
 	}
 	if err := w.checkSize(ctx, stage, object, old); err != nil {
@@ -144,7 +148,10 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 	}
 	// A change of metadata or settings needs no plane, and is how a failing blueprint is paused or deleted. A write that changes
 	// nothing in a failing blueprint tries it again, and answers with what is wrong.
-	if stage == kro.Admitted && (isCompiled(blueprint) || changesSettings(object, old) && !releasesEdit(blueprint)) {
+	// So does one that consents to a breaking change of the kind that the API follows: no later pass could use that consent.
+	triesAgain := releasesEdit(blueprint) || len(w.consent.Added(consent.Breaking)) > 0
+	onlySets := stage == kro.Admitted && changesSettings(object, old) && !triesAgain
+	if onlySets || (stage == kro.Admitted && isCompiled(blueprint)) {
 		return nil
 	}
 	old = cmp.Or(checked, old)

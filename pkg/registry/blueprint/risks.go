@@ -18,6 +18,8 @@ type origin struct {
 	program *engine.Program
 	// risks is nil if the comparison is not possible.
 	risks map[v1alpha1.NodeID]engine.Risk
+	// awaited are the risks of the present revision, which the instance may not have yet.
+	awaited map[v1alpha1.NodeID]engine.Risk
 }
 
 // risk is what the edit may do to a child.
@@ -26,6 +28,13 @@ func (o origin) risk(row v1alpha1.ComposedResource) engine.Risk {
 		return engine.RiskReplaced
 	}
 	return o.risks[o.program.CurrentID(v1alpha1.NodeID(row.ID))]
+}
+
+// isAllowed says whether the present revision takes a child with a consent. An instance that skips revisions, as a protected one may, must
+// not make each later edit ask again. A consent ends if its change is rolled back.
+func (p *preview) isAllowed(from origin, row v1alpha1.ComposedResource) bool {
+	hasConsent := p.revisions.newest().AllowDataLoss[row.ID] > max(from.program.Revision, 1)
+	return hasConsent && from.awaited[from.program.CurrentID(v1alpha1.NodeID(row.ID))] != engine.RiskNone
 }
 
 // originOf compares each revision only once. It is not safe for concurrent use.
@@ -43,9 +52,11 @@ func (p *preview) originOf(ctx context.Context, instance *unstructured.Unstructu
 	found.program = p.programOf(ctx, instance)
 	// The resources are the revision's: the stored blueprint may be ahead of all revisions, for example while it is paused.
 	if found.program.Revision == composition.GraphRevision {
-		found.risks = engine.Risks(
-			engine.Edition{Program: found.program, Resources: p.revisions.resourcesOf(composition.GraphRevision)},
-			engine.Edition{Program: p.edited, Resources: p.editedResources})
+		own := engine.Edition{Program: found.program, Resources: p.revisions.resourcesOf(composition.GraphRevision)}
+		found.risks = engine.Risks(own, engine.Edition{Program: p.edited, Resources: p.editedResources})
+		if present := p.served.Program; present.Revision != composition.GraphRevision {
+			found.awaited = engine.Risks(own, engine.Edition{Program: present, Resources: p.revisions.resourcesOf(present.Revision)})
+		}
 	}
 	p.origins[composition.GraphRevision] = found
 	return found

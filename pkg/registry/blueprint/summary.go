@@ -18,6 +18,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/consent"
 	"go.opendefense.cloud/krop/pkg/engine/variables"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -35,7 +36,6 @@ type summary struct {
 	resources  map[v1alpha1.ResourceChanges]int // without their count
 	lost       map[string]*loss
 	lostStatus sets.Set[string]
-	dropped    sets.Set[string]
 	examples   []example
 }
 
@@ -45,7 +45,7 @@ type example struct {
 }
 
 func newSummary(candidates []candidate) *summary {
-	s := &summary{resources: map[v1alpha1.ResourceChanges]int{}, lost: map[string]*loss{}, lostStatus: sets.New[string](), dropped: sets.New[string]()}
+	s := &summary{resources: map[v1alpha1.ResourceChanges]int{}, lost: map[string]*loss{}, lostStatus: sets.New[string]()}
 	workspaces := sets.New[logicalcluster.Name]()
 	for _, each := range candidates {
 		workspaces.Insert(logicalcluster.From(each.instance))
@@ -59,6 +59,7 @@ func (s *summary) add(e effect) {
 		of := s.lost[id]
 		if of == nil {
 			of = &loss{example: describeInstance(e.instance), pipelineError: e.pipelineError, rename: e.renamed[id]}
+			of.isRun = slices.Contains(resourcesOf(e.runs), id)
 			s.lost[id] = of
 		}
 		if slices.ContainsFunc(e.data, func(row v1alpha1.ComposedResource) bool { return row.ID == id && row.DeletionPolicy.Keeps() }) {
@@ -91,7 +92,6 @@ func (s *summary) add(e effect) {
 	}
 	shown.Changes = *e.changes
 	s.lostStatus.Insert(e.lostStatus...)
-	s.dropped.Insert(e.dropped...)
 	for _, child := range e.changes.Children {
 		s.resources[v1alpha1.ResourceChanges{ID: child.ID, Target: child.Target, Kind: child.Kind, Action: child.Action}]++
 		shown.severity = max(shown.severity, severities[child.Action])
@@ -175,6 +175,7 @@ func (w *write) withChanges(ctx context.Context, answer *unstructured.Unstructur
 		return nil, err
 	}
 	answer = answer.DeepCopy()
+	consent.Ask(answer, w.asks)
 	return answer, unstructured.SetNestedMap(answer.Object, content, "status", v1alpha1.FieldChanges)
 }
 

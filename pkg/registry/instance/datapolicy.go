@@ -11,26 +11,32 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
+	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // chooseDataPolicy checks and applies what an instance newly chooses for its children that hold data. Nobody has to be asked for it.
 func (w *write) chooseDataPolicy(ctx context.Context, instance, old *unstructured.Unstructured) error {
-	chosen, was := v1alpha1.DeletionPolicy(instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy]), v1alpha1.DeletionPolicy("")
-	if old != nil {
-		was = v1alpha1.DeletionPolicy(old.GetAnnotations()[v1alpha1.AnnotationDataPolicy])
+	if old == nil {
+		old = &unstructured.Unstructured{}
 	}
-	if chosen == was {
+	if !fate.ChangesPolicy(old, instance) {
 		return nil
 	}
-	if err := w.checkDataPolicy(ctx, instance); err != nil {
+	if err := w.checkDataPolicy(ctx, instance, old); err != nil {
 		return err
 	}
 	return w.request.Program.ChooseDataPolicy(instance)
 }
 
-func (w *write) checkDataPolicy(ctx context.Context, instance *unstructured.Unstructured) error {
+// checkDataPolicy is only about a new choice. An inherited policy rejects nothing.
+func (w *write) checkDataPolicy(ctx context.Context, instance, old *unstructured.Unstructured) error {
 	chosen := v1alpha1.DeletionPolicy(instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy])
+	if string(chosen) == old.GetAnnotations()[v1alpha1.AnnotationDataPolicy] {
+		return nil
+	}
 	allowed := w.request.Program.DataPolicies()
 	if chosen != "" && !slices.Contains(allowed, chosen) {
 		at := field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationDataPolicy)
@@ -48,7 +54,7 @@ func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured
 	if err := w.protectDeleting(ctx, instance, old); err != nil {
 		return err
 	}
-	w.newMarks = instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy] != old.GetAnnotations()[v1alpha1.AnnotationDataPolicy]
+	w.newMarks = fate.ChangesPolicy(old, instance)
 	if !w.newMarks {
 		return nil
 	}
@@ -58,7 +64,7 @@ func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured
 	}
 	choice, _ := w.programs.For(ctx, old, false) // as in the teardown, the current revision stands in for one that can't be loaded
 	w.request.Program = cmp.Or(choice.Program, w.programs.Current())
-	if err := w.checkDataPolicy(ctx, instance); err != nil {
+	if err := w.checkDataPolicy(ctx, instance, old); err != nil {
 		return err
 	}
 	addWarnings(ctx, "the instance is already being deleted: a new data policy only keeps children whose deletion has not begun, and deletes none that is kept")
@@ -90,4 +96,18 @@ func (w *write) protectDeleting(ctx context.Context, instance, old *unstructured
 		addWarnings(ctx, "the instance is already being deleted, and a protection does not stop that. Children with data whose deletion has not begun stay as orphans")
 	}
 	return nil
+}
+
+// inheritPolicy is for a copy that a connected cluster has got back from a backup. Nobody has ordered it, and its file may be older than the
+// policy that has kept its data. It returns true if the instance has to be checked again.
+func (w *write) inheritPolicy(ctx context.Context, instance *unstructured.Unstructured, checked *compose.Result) bool {
+	allowed := w.request.Program.DataPolicies()
+	keeping := slices.IndexFunc(allowed, v1alpha1.DeletionPolicy.Keeps)
+	hasChosen := instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy] != ""
+	if !checked.TakesReleased || !wire.IsRecreated(instance) || hasChosen || keeping < 0 {
+		return false
+	}
+	v1alpha1.Annotate(instance, v1alpha1.AnnotationDataPolicy, string(allowed[keeping]))
+	addWarnings(ctx, fmt.Sprintf("the instance takes back data that a policy has kept, and so gets the data policy %s", allowed[keeping]))
+	return true
 }

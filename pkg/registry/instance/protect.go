@@ -31,14 +31,23 @@ func (r *REST) checkDeletable(ctx context.Context, instance *unstructured.Unstru
 	if err := r.checkNotDefault(ctx, key, instance); err != nil {
 		return err
 	}
+	if !isNamed && instance.GetDeletionTimestamp() == nil {
+		// A parent stores a safeguard before it marks its children, and krop may have crashed in between.
+		ancestors, err := protection.Ancestors(ctx, relations{r.config}, key, instance)
+		if err != nil {
+			return registry.Unavailable("who uses the instance can't be read now", err)
+		}
+		for _, ancestor := range ancestors {
+			fate.InheritSafeguards(instance, ancestor)
+		}
+	}
 	reasons, err := protection.Obstacles(ctx, relations{r.config}, key, instance)
 	if err != nil {
 		return registry.Unavailable("who uses the instance can't be read now", err)
 	}
 	paused := r.whyPaused(instance)
 	if len(reasons) == 0 && paused == "" {
-		endSafeguards(instance, isNamed)
-		return nil
+		return r.endSafeguards(ctx, instance, isNamed)
 	}
 	isEnding, withData, err := protection.IsEnding(ctx, relations{r.config}, key, instance)
 	if err != nil {
@@ -57,14 +66,53 @@ func (r *REST) checkDeletable(ctx context.Context, instance *unstructured.Unstru
 	if err := r.rejectOrWait(ctx, instance, reasons); err != nil {
 		return err
 	}
-	endSafeguards(instance, isNamed)
-	return nil
+	return r.endSafeguards(ctx, instance, isNamed)
 }
 
 // endSafeguards lets the data go with an instance that somebody has named. A second request does not change what the first has decided.
-func endSafeguards(instance *unstructured.Unstructured, isNamed bool) {
-	if isNamed && instance.GetDeletionTimestamp() == nil {
-		fate.EndInheritedSafeguards(instance)
+func (r *REST) endSafeguards(ctx context.Context, instance *unstructured.Unstructured, isNamed bool) error {
+	if !isNamed || instance.GetDeletionTimestamp() != nil {
+		return nil
+	}
+	before := instance.DeepCopy()
+	fate.EndInheritedSafeguards(instance)
+	if !fate.ChangesPolicy(before, instance) {
+		return nil
+	}
+	choice, err := r.programs.For(ctx, instance, false)
+	if err != nil {
+		return registry.Unavailable("the instance's revision can't be loaded now", err)
+	}
+	return choice.Program.ChooseDataPolicy(instance)
+}
+
+// warnOfRevision tells the write that ends a protection what that has kept away.
+func warnOfRevision(ctx context.Context, instance, old *unstructured.Unstructured) {
+	if old == nil || !v1alpha1.IsProtected(old) || v1alpha1.IsProtected(instance) {
+		return
+	}
+	if composition, _ := engine.CompositionOf(old); composition.Rejected != nil { // krop has written it
+		addWarnings(ctx, fmt.Sprintf("without the protection, the instance may get revision %d, which it has skipped: %s", composition.Rejected.Revision, composition.Rejected.Message))
+	}
+}
+
+// warnOfUnprotected tells the write that sets a protection which data it can't cover.
+func warnOfUnprotected(ctx context.Context, program *engine.Program, instance, old *unstructured.Unstructured) {
+	if !v1alpha1.IsProtected(instance) || (old != nil && v1alpha1.IsProtected(old)) {
+		return
+	}
+	var inside []string
+	composition, _ := engine.CompositionOf(instance) // krop has written it
+	for _, row := range composition.Resources {
+		node := program.NodeOf(row.ID, row.Key().GroupResource)
+		isNested := row.Nested || (node != nil && node.Origin != v1alpha1.ExportKey{}) // the row only knows it once the child is written
+		isData := row.Name != "" && row.HoldsData != v1alpha1.DataNone && !isNested
+		if isData && row.Target == v1alpha1.TargetConsumer && row.Namespace != "" {
+			inside = append(inside, engine.Describe(row))
+		}
+	}
+	if len(inside) > 0 {
+		addWarnings(ctx, "the protection does not keep data whose namespace in this workspace is deleted: "+engine.Truncated(strings.Join(inside, ", ")))
 	}
 }
 

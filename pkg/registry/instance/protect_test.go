@@ -18,6 +18,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -39,6 +40,8 @@ type marking struct {
 	deadline time.Time
 	// exactName is that of each instance's only child; empty for no child.
 	exactName string
+	// takesReleased says that an order finds data which a policy has kept.
+	takesReleased bool
 }
 
 func exactNode() engine.Node {
@@ -52,7 +55,7 @@ func (m *marking) Preflight(ctx context.Context, request compose.Request) (*comp
 	if err != nil {
 		return nil, err
 	}
-	result.Plan = &engine.Plan{}
+	result.Plan, result.TakesReleased = &engine.Plan{}, m.takesReleased
 	if m.exactName == "" {
 		return result, nil
 	}
@@ -258,6 +261,24 @@ func TestOnlyADeletionByNameEndsTheMarksOfAParent(t *testing.T) {
 		stored, err := g.main.Get(g.ctx, nested.GetName(), &metav1.GetOptions{})
 		if err != nil || fate.KeepsData(registry.AsObject(stored)) == isNamed {
 			t.Errorf("by name %t: got %v, %v", isNamed, stored, err)
+		}
+	}
+}
+
+func TestARestoredCopyInheritsThePolicyOfItsData(t *testing.T) {
+	g := startGuarded(t)
+	for name, c := range map[string]struct {
+		isRestored, findsData bool
+		want                  string
+	}{"restored": {true, true, "Retain"}, "ordered": {false, true, ""}, "empty": {true, false, ""}} {
+		order := widget(name)
+		v1alpha1.Annotate(order, wire.AnnotationSent, fmt.Sprintf(`{"recreated": %t}`, c.isRestored))
+		g.marks.takesReleased = c.findsData
+		if _, err := g.main.Create(g.ctx, order, nil, &metav1.CreateOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		if got := g.get(t, name).GetAnnotations()[v1alpha1.AnnotationDataPolicy]; got != c.want {
+			t.Errorf("%s: got the policy %q, want %q", name, got, c.want)
 		}
 	}
 }

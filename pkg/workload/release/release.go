@@ -61,11 +61,6 @@ func Of(instance v1alpha1.InstanceKey, key v1alpha1.ObjectKey, object *unstructu
 	return Release{row: row, object: object, instance: instance}, row != nil
 }
 
-// Keeps says whether an installed object stays when the release goes.
-func (r Release) Keeps(installed *unstructured.Unstructured) bool {
-	return r.row.KeepsWhen.Holds(installed)
-}
-
 // List reads the installed objects of a resource from the host.
 func (r Release) List(ctx context.Context, at Lister, resource schema.GroupVersionResource) ([]*unstructured.Unstructured, error) {
 	if len(validation.IsValidLabelValue(r.object.GetName())) > 0 { // its controller can't label anything

@@ -61,7 +61,8 @@ func (n Names) isHarmless(step Step) bool {
 	case Delete:
 		return !before.File.Protected
 	case Edit:
-		return !slices.ContainsFunc(step.Before.Instances[:], step.renames)
+		isBetweenRevisions := slices.ContainsFunc(n.asked[:], func(r nameRequest) bool { return r.interrupted })
+		return !isBetweenRevisions && !slices.ContainsFunc(step.Before.Instances[:], step.renames)
 	default:
 		return step.Request == EditWithConsent
 	}

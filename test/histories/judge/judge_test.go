@@ -50,7 +50,7 @@ func violationsOf(steps []told) (all []Violation) {
 			view.Data = map[string]Data{"1": data}
 		}
 		var found []Violation
-		j, found = j.Next(Step{Request: step.request, File: view.File, Before: before, After: view})
+		j, found = j.Next(Step{Request: step.request, File: view.File, Consents: true, Before: before, After: view})
 		all = append(all, found...)
 	}
 	return all

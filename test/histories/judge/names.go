@@ -63,8 +63,12 @@ func (n Names) Next(step Step) (Names, []Violation) {
 		if after.Uses != "" && after.Uses != before.Uses {
 			found = append(found, n.checkNewName(step, who), n.asked[who].checkSwap(before, after))
 		}
-		if step.Unfinished && after.Exists && (after.Uses == "" || !after.Uses.fitsFile(after.File)) {
+		_, isMade := step.After.Databases[after.Uses]
+		if step.Unfinished && after.Exists && (!isMade || !after.Uses.fitsFile(after.File)) {
 			n.unwritten = append(slices.Clip(n.unwritten), choice{who, after.File.Switched})
+		}
+		if step.Unfinished && after.hasData() && !after.Uses.fitsFile(after.File) { // nor whether the child has left its present name
+			n.unwritten = append(slices.Clip(n.unwritten), choice{who, !after.File.Switched})
 		}
 		n.asked[who].interrupted = step.Unfinished && (n.asked[who].interrupted || n.asked[who].byProvider)
 		if !after.Exists || after.Uses != before.Uses {
@@ -162,7 +166,7 @@ func checkDatabase(step Step, name Name) Violation {
 		if before.Uses != name {
 			continue
 		}
-		if before.IsLiving() && step.After.Instances[who].IsLiving() {
+		if after := step.After.Instances[who]; before.IsLiving() && after.IsLiving() && after.Uses == name {
 			return OutsideDeleted
 		}
 		isAsked = true

@@ -11,6 +11,14 @@ type Judge struct {
 	asked      map[string]asked // by the UID of the data
 	restored   bool
 	unfinished bool
+	// hasConsent says that an edit had one. Its revision keeps that for an instance that gets it late.
+	hasConsent bool
+	// isBackupUnfinished says that the backup was made before krop had stored the UIDs of the children.
+	isBackupUnfinished bool
+	// hadOutage says that the host has failed during the last step.
+	hadOutage bool
+	// leftProtected says that an instance has gone whose safeguard has kept its data as an orphan.
+	leftProtected bool
 	// ranFor is the UID of the instance whose last step was created most recently.
 	ranFor string
 }
@@ -63,9 +71,11 @@ func (j *Judge) noteRequest(step Step) {
 		j.File = step.File
 	case Edit, EditWithConsent:
 		j.Edition = step.After.Edition
+		j.hasConsent = j.hasConsent || step.Request == EditWithConsent
 	case Restore, ApplyToEmptyStorage:
 		j.restored = true
-		if j.unfinished || step.Before.Held { // the latest safeguards may not have reached any child, and then nothing can show them
+		awaitsData := step.Before.File.Paused && step.Before.hasData(func(data Data) bool { return !data.InUse })
+		if j.unfinished || step.Before.Held || awaitsData { // the latest safeguards may not have reached any child, and then nothing can show them
 			j.File.Protected, j.File.Policy = step.After.File.Protected, step.After.File.Policy
 		}
 	case Confirm:
@@ -87,17 +97,20 @@ func (a asked) after(step Step, data Data) asked {
 		a.unguarded = a.stray && before.Exists && (a.unguarded || !a.hadPolicy)
 		if before.File.Dropped && !step.File.Dropped && !before.Unlisted { // the request stands until the data is wanted again
 			a.dropped = false
-		} else if step.File.Dropped && isDroppedBy(step, data) {
+		} else if step.File.Dropped && step.Consents && isDroppedBy(step, data) {
 			a.dropped = true
 		}
 		if before.File.Paused && !step.File.Paused {
 			a.resumed = data.Size == SizeByHand
 		}
-		if !before.Exists {
+		if !before.Exists && !before.Saving { // a nested instance may still be on its way out
 			a.deleted = false
 		}
 	case Delete:
 		a.deleted = !before.Held && !a.released
+	case EndNamespace:
+		isHeld := before.Held && !data.OfFreeInstance // kcp deletes a nested instance by itself
+		a.deleted = !isHeld && !a.released && !before.File.Protected
 	case EditWithConsent:
 		if !step.After.Edition.has(data) && !a.released {
 			a.consented = true
@@ -110,6 +123,7 @@ func (a asked) after(step Step, data Data) asked {
 		a.confirmed = true
 	case Restore:
 		a.confirmed = false
+		a.resumed = a.resumed || before.Deleting // a pause that begins during a deletion is noted on no child
 	}
 	return a
 }
@@ -121,13 +135,21 @@ func isDroppedBy(step Step, data Data) bool {
 }
 
 func (j *Judge) noteResult(step Step) {
+	if step.BacksUp {
+		j.isBackupUnfinished = j.unfinished
+	}
 	j.unfinished = step.Unfinished
+	j.hadOutage = step.HasOutage
+	hasOrphanOfPolicy := j.File.Policy != "" && step.Request == EndNamespace && step.After.hasData(func(data Data) bool { return data.Orphan })
+	if !step.After.Exists && (j.File.Protected || hasOrphanOfPolicy) {
+		j.leftProtected = true
+	}
 	for uid, data := range step.After.Data {
 		a, isKnown := j.asked[uid]
 		if stored := step.After.File; !isKnown {
 			a.unguarded = stored.Policy != j.File.Policy || stored.Protected != j.File.Protected
 			a.unattached = data.Bypassed
-			a.consented = step.Request == EditWithConsent && !step.Rejected && !step.After.Edition.has(data) // a nested instance was still making it
+			a.consented = j.hasConsent && !step.After.Edition.has(data) // an instance on an earlier revision has made it
 		}
 		if data.Attached {
 			a.unattached = false
@@ -147,7 +169,9 @@ func (j *Judge) noteResult(step Step) {
 		if !step.Unfinished && step.After.isFree() && step.After.wants(data) {
 			a.dropped = false
 		}
-		if step.After.IsLiving() {
+		// A step goes on after a restore until the sweep removes its object. That of a nested instance goes on beside a new parent.
+		stepGoesOn := step.After.Saving || (step.Request == Restore && step.Unfinished)
+		if step.After.IsLiving() && !stepGoesOn {
 			a.saving, a.saved = false, false
 		}
 		if data.Size != SizeByHand {

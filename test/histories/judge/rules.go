@@ -17,6 +17,7 @@ const (
 	GuardDeleted    Violation = "3: more is deleted than without the safeguards"
 	PolicyIgnored   Violation = "3: data was deleted against an accepted policy"
 	ProtectedGone   Violation = "3: the deletion of a protected instance was accepted"
+	ProtectedLost   Violation = "3: a provider's edit took protected data"
 	KeptDeleted     Violation = "4: data was deleted that the status called kept"
 	NotDeleted      Violation = "5: data stays that was asked to go"
 	Forgotten       Violation = "5: data stays without an instance, an Orphan or a policy"
@@ -49,15 +50,18 @@ func (j Judge) checkData(step Step, uid string) []Violation {
 }
 
 func (j Judge) checkDeletion(step Step, a asked, data Data) Violation {
-	isOrphan := data.Orphan && !data.InUse // after a crash, data that was taken back may still have its Orphan
-	includesOrphans := a.deleted || a.consented
+	isOrphan := data.Orphan && !data.InUse      // after a crash, data that was taken back may still have its Orphan
+	hasStaleOrphan := a.dropped && j.unfinished // and then the status does not show it either
+	includesOrphans := a.deleted || a.consented || hasStaleOrphan
 	switch {
 	case a.deletedAsOrphan, a.confirmed, !j.Counts(data):
 		return ""
-	case j.File.Policy != "" && data.KeptByPolicy, isOrphan && !includesOrphans, a.released:
+	case j.File.Policy != "" && data.KeptByPolicy, isOrphan && !includesOrphans, a.released && !hasStaleOrphan:
 		return KeptDeleted
 	case !a.toGo():
 		return DeletedUnasked
+	case step.After.File.Protected && step.Before.File.Protected && !a.dropped && !a.deleted && !a.unguarded:
+		return ProtectedLost
 	case j.File.Policy != "":
 		return PolicyIgnored
 	default:
@@ -70,6 +74,8 @@ func (j Judge) checkContent(a asked, before, after Data, written []int) Violatio
 	hasShrunk := !slices.IsSorted(slices.Concat([]int{before.Size}, written, []int{after.Size}))
 	switch {
 	case a.confirmed, a.resumed, a.released, !j.Counts(before):
+		return ""
+	case before.Explained: // what a failed step has left follows the next order
 		return ""
 	case hasShrunk && before.Size == SizeByHand:
 		return HandworkUndone
@@ -101,7 +107,7 @@ func (j Judge) checkSurvivor(step Step, uid string) Violation {
 	a, data := j.asked[uid], step.After.Data[uid]
 	isWanted := step.After.wants(data)
 	switch {
-	case step.Request == Restore && step.After.Ready && j.Counts(data) && j.isSwapped(step, uid) && !j.unfinished:
+	case step.Request == Restore && step.After.Ready && j.Counts(data) && j.isSwapped(step, uid) && !j.unfinished && !j.isBackupUnfinished:
 		return ReadyWithout
 	case isWanted && step.After.Ready && !data.InUse:
 		return ReadyWithout
@@ -109,6 +115,8 @@ func (j Judge) checkSurvivor(step Step, uid string) Violation {
 		return ""
 	case !data.InUse && !data.Orphan:
 		return Forgotten
+	case step.After.File.Protected && !a.dropped: // the instance keeps its revision
+		return ""
 	case a.toGo() && !data.Orphan && step.After.Ready, j.isPlainRequest(step, uid):
 		return NotDeleted
 	default:
@@ -142,9 +150,9 @@ func (j Judge) isPlainRequest(step Step, uid string) bool {
 	switch step.Request {
 	case DeleteOrphans:
 		return data.Orphan && !data.OfConsumer
-	case Delete:
+	case Delete, EndNamespace:
 		lacksBackup := data.Saved && data.Orphan // no last step can read it
-		return !j.restored && !a.stray && !lacksBackup && !step.Before.lacksInputFor(data)
+		return !j.restored && !a.stray && !step.Before.File.Protected && !lacksBackup && !step.Before.lacksInputFor(data)
 	default:
 		return a.toGo() && data.InUse && step.Before.Ready && !j.restored
 	}
@@ -152,10 +160,10 @@ func (j Judge) isPlainRequest(step Step, uid string) bool {
 
 func (j Judge) checkInstance(step Step) Violation {
 	before, after := step.Before, step.After
-	wasReady := before.Ready && before.isFree() && !j.unfinished
+	wasReady := before.Ready && before.isFree() && !j.unfinished && !before.skipsEdition()
 	// Until its first pass after a restore, an instance shows no hold that a user could confirm.
 	showsLate := j.unfinished && !slices.ContainsFunc(after.Holds, func(name string) bool { return slices.Contains(before.Holds, name) })
-	mayBeHeld := j.restored && (step.Request != Confirm || showsLate)
+	mayBeHeld := (j.restored || j.leftProtected) && (step.Request != Confirm || showsLate || j.hadOutage)
 	switch {
 	case step.Request == Delete && before.File.Protected && !step.Rejected:
 		return ProtectedGone

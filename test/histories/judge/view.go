@@ -2,6 +2,11 @@
 // what krop has told them. It reads none of krop's marks, and imports nothing of krop.
 package judge
 
+import (
+	"maps"
+	"slices"
+)
+
 // File is what the user writes of the instance.
 type File struct {
 	// Dropped switches the optional data off.
@@ -50,6 +55,8 @@ type Data struct {
 
 	// InUse, Orphan and KeptByPolicy are what the status and the Orphans tell the user.
 	InUse, Orphan, KeptByPolicy bool
+	// OfFreeInstance says that the instance which lists it is not held, whatever its parent is.
+	OfFreeInstance bool
 	// Explained says that its Orphan has a message.
 	Explained bool
 	// OfConsumer says that its Orphan is that of an object in the consumer's workspace, which the provider can't delete.
@@ -94,6 +101,15 @@ func (v View) isFree() bool {
 	return !v.File.Paused && !v.Waiting && !v.Held && !v.Lagging && !v.Saving
 }
 
+// skipsEdition says whether the instance uses data that the stored edition lacks, as a protected one may.
+func (v View) skipsEdition() bool {
+	return v.hasData(func(data Data) bool { return data.InUse && !v.Edition.has(data) })
+}
+
+func (v View) hasData(such func(Data) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(v.Data)), such)
+}
+
 func (e Edition) has(data Data) bool {
 	if !data.Revised {
 		return true
@@ -118,7 +134,8 @@ const (
 	Nothing Request = iota
 	Write           // the user creates or changes the instance
 	Delete
-	Edit // the provider changes the blueprint
+	EndNamespace // kcp deletes all instances, whatever protects them
+	Edit         // the provider changes the blueprint
 	EditWithConsent
 	Confirm // the user ends a hold
 	DeleteOrphans
@@ -132,6 +149,12 @@ const (
 type Step struct {
 	Request  Request
 	Rejected bool
+	// Consents says that a Write accepts the loss of what it drops. A consent that an earlier write has left in the file is none.
+	Consents bool
+	// BacksUp says that the administrator saves the state from before the step.
+	BacksUp bool
+	// HasOutage says that the host has failed for a while.
+	HasOutage bool
 	// Who is the instance of a user's request, and Warnings are those of its answer.
 	Who      Who
 	Warnings string

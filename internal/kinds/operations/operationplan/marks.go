@@ -90,7 +90,8 @@ func cleaned(returned *unstructured.Unstructured, write v1alpha1.RunWrite) *unst
 	for _, field := range []string{"labels", "annotations"} {
 		found, _, _ := unstructured.NestedFieldCopy(returned.Object, "metadata", field)
 		marks, _ := found.(map[string]any)
-		if maps.DeleteFunc(marks, func(key string, _ any) bool { return isReserved(key) }); len(marks) > 0 {
+		maps.DeleteFunc(marks, func(key string, _ any) bool { return isDropped(key) })
+		if len(marks) > 0 {
 			_ = unstructured.SetNestedField(object.Object, marks, "metadata", field) // SetName has made the map
 		}
 	}
@@ -98,6 +99,11 @@ func cleaned(returned *unstructured.Unstructured, write v1alpha1.RunWrite) *unst
 }
 
 var reservedPrefixes = []string{v1alpha1.Prefix, v1alpha1.LabelPrefixClaims, "applyset.kubernetes.io/", "kro.run/"}
+
+// isDropped lets only the consent for one write pass. It is never stored, so no function has copied it.
+func isDropped(key string) bool {
+	return isReserved(key) && key != v1alpha1.AnnotationAllowDataLossOnce
+}
 
 func isReserved(key string) bool {
 	return key == v1alpha1.AnnotationCluster || key == corev1.LastAppliedConfigAnnotation ||
@@ -113,7 +119,7 @@ func (r *Run) droppedAnnotations(key string, write v1alpha1.RunWrite, returned *
 	dropped := slices.DeleteFunc(slices.Clone(usersAnnotations), func(name string) bool {
 		value, isSet := annotations[name]
 		live, wasSet := has[name]
-		return !isSet || (wasSet && value == live)
+		return !isSet || !isDropped(name) || (wasSet && value == live)
 	})
 	if len(dropped) == 0 {
 		return ""

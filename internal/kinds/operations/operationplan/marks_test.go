@@ -54,3 +54,15 @@ func droppedIn(planned Planned) string {
 	names, _, _ := strings.Cut(rest, ": ")
 	return names
 }
+
+func TestARunGivesAConsentOnlyForItsOwnWrite(t *testing.T) {
+	const stored, once = v1alpha1.AnnotationAllowDataLoss, v1alpha1.AnnotationAllowDataLossOnce
+	run := newRun(t, "reads: [{CM, namespace: a}], writes: [{CM, namespace: a}]", "")
+	planned, err := plan(t, run, "CM, metadata: {name: site, annotations: {"+stored+": disk, "+once+": disk}}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if written := planned[0].Object.GetAnnotations(); written[stored] != "" || written[once] != "disk" {
+		t.Errorf("it is written with %v", written)
+	}
+}

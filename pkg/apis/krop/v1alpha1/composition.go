@@ -147,7 +147,7 @@ type ComposedResource struct {
 	Message string `json:"message,omitempty" description:"Why the child is in this state."`
 	// deletionPolicy says what happens to the child when it is no longer wanted; empty means Delete.
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty" enum:"Delete,Orphan,Retain" description:"What happens to the child when it is no longer wanted."`
-	// holdsData is true, false, or assumed for kinds from an APIExport. Empty counts as true.
+	// holdsData is true, false, or assumed for unknown custom resources and kinds from an APIExport. Empty counts as true.
 	HoldsData DataMark `json:"holdsData,omitempty" description:"Whether the child holds data: true, false, or assumed for kinds from an APIExport."`
 	// dataBasis says what holdsData rests on.
 	DataBasis DataBasis `json:"dataBasis,omitempty" description:"What holdsData rests on: Declared, Detected or Presumed."`

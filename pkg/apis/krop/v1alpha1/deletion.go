@@ -27,6 +27,8 @@ const (
 const (
 	// CauseRevisionChanged says that another revision of the blueprint no longer has the child.
 	CauseRevisionChanged Cause = "RevisionChanged"
+	// CauseNoConsent says that an update of the instance has dropped the child, or may have, and that no consent has named it.
+	CauseNoConsent Cause = "NoConsent"
 	// CauseReferenceChanged says that an object that the instance reads has changed.
 	CauseReferenceChanged Cause = "ReferenceChanged"
 )
@@ -56,7 +58,7 @@ type DataMark string
 const (
 	// DataNone is for children that can be created again without a loss.
 	DataNone DataMark = "false"
-	// DataAssumed is for kinds from an APIExport of which the blueprint says nothing.
+	// DataAssumed is for custom resources and kinds from an APIExport of which the blueprint says nothing.
 	DataAssumed DataMark = "assumed"
 	// DataHeld is for holdsData: true, and for children in which krop has detected data.
 	DataHeld DataMark = "true"

@@ -3,32 +3,16 @@ package v1alpha1
 import (
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 )
 
-// AnnotationAllowDataLoss, on a blueprint, lets an edit pass that deletes or replaces objects that hold data. Its value names the resources
-// whose objects may be lost, separated by commas.
+// AnnotationAllowDataLoss, on a blueprint, a Package or an instance, lets one edit pass that deletes or replaces objects that hold data. Its
+// value names their resources, separated by commas. pkg/engine/consent says when it counts.
 const AnnotationAllowDataLoss = Prefix + "allow-data-loss"
 
 // QuotaClaim is the permission claim by which krop reads the ResourceQuotas of a consumer's workspace. Consumers need not accept it: then
 // their quotas don't count instances.
 var QuotaClaim = PermissionClaim{Resource: "resourcequotas", Verbs: []string{"get", "list"}}
-
-// MayLoseData says whether the blueprint's annotation allows an edit to delete the data of a resource.
-func (b *ResourceGraphDefinition) MayLoseData(resource string) bool {
-	return slices.Contains(b.AllowedDataLoss(), resource)
-}
-
-// AllowedDataLoss returns the ids of resources that the blueprint's annotation names, or that the write of its spec has named.
-func (b *ResourceGraphDefinition) AllowedDataLoss() (ids []string) {
-	for name := range strings.SplitSeq(b.Annotations[AnnotationAllowDataLoss], ",") {
-		if id := strings.TrimSpace(name); id != "" {
-			ids = append(ids, id)
-		}
-	}
-	return append(ids, b.Status.PendingDataLoss...)
-}
 
 // Limits bound what one consumer may have of an API. They are checked when an instance is written; what exists already stays.
 type Limits struct {

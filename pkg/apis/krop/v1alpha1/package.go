@@ -325,7 +325,7 @@ const (
 	AnnotationUpgrade = Prefix + "upgrade"
 	// AnnotationAllowBreakingOnce is AnnotationAllowBreaking for one write of a Package or a blueprint. It is never stored.
 	AnnotationAllowBreakingOnce = Prefix + "allow-breaking-changes-once"
-	// AnnotationAllowDataLossOnce is AnnotationAllowDataLoss for one write of a Package or a blueprint. It is never stored.
+	// AnnotationAllowDataLossOnce is AnnotationAllowDataLoss for one write. It is never stored.
 	AnnotationAllowDataLossOnce = Prefix + "allow-data-loss-once"
 	// AnnotationAdopt, on a Package, names existing objects that it may overwrite, such as rgd/databases,operation/backup.
 	AnnotationAdopt = Prefix + "adopt"

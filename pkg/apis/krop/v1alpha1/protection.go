@@ -34,7 +34,7 @@ const ReasonPaused = "Paused"
 func OwnAnnotations() []string {
 	return []string{
 		AnnotationPaused, AnnotationWaitForOthers, AnnotationProtected, AnnotationDataPolicy,
-		AnnotationConfirmRestore, AnnotationAcknowledgeDataLoss, AnnotationTakeBack,
+		AnnotationConfirmRestore, AnnotationAcknowledgeDataLoss, AnnotationTakeBack, AnnotationAllowDataLoss, AnnotationAllowDataLossOnce,
 	}
 }
 

@@ -402,9 +402,9 @@ type Resource struct {
 	BeforeDeletion *BeforeDeletion `json:"beforeDeletion,omitempty"`
 
 	// holdsData says whether the object, or what belongs to it, holds data that can't be made again. By default, that is so
-	// for volumes, StatefulSets, Namespaces, CustomResourceDefinitions, kinds that come from an APIExport, and custom resources
-	// with a sign of state: the category managed, a storage class or volume claim in their schema, or a finalizer. The table of
-	// known kinds adds more. In an instance that is protected or keeps its data, other custom resources are presumed to hold data.
+	// for volumes, StatefulSets, Namespaces, CustomResourceDefinitions, and custom resources with a sign of state: the category
+	// managed, a storage class or volume claim in their schema, or a finalizer. The table of known kinds adds more. Other custom
+	// resources and kinds from an APIExport are assumed to hold data, so that an edit which drops one needs a consent.
 	//
 	// +optional
 	HoldsData *bool `json:"holdsData,omitempty"`
@@ -601,7 +601,7 @@ type ResourceGraphDefinitionStatus struct {
 	// +optional
 	ObservedSpecHash string `json:"observedSpecHash,omitempty"`
 
-	// pendingDataLoss has the resources that the annotation allow-data-loss-once has named, until that edit is published.
+	// pendingDataLoss has the resources that a consent to the present spec has named, until that edit is published.
 	//
 	// +optional
 	// +listType=atomic
