@@ -156,7 +156,8 @@ func (c *consumer) compareInstances(ctx context.Context, s *survey, calm bool) e
 			continue // it may be as it was before
 		}
 		design, err := designOf(instance, revisions)
-		if err == nil && calm && design.edit != current.edit {
+		keepsData := v1alpha1.IsProtected(instance) && strings.Contains(fmt.Sprint(conditionsOf(instance)), "it holds protected data")
+		if err == nil && calm && design.edit != current.edit && !keepsData {
 			err = fmt.Errorf("has edit %d, not %d", design.edit, current.edit)
 		}
 		if err == nil {
