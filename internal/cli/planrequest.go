@@ -47,11 +47,12 @@ func (o planOptions) applier(live *unstructured.Unstructured) string {
 // isApplyOfFile leaves out the managers that set only a few fields, or that apply what krop has made.
 func isApplyOfFile(entry metav1.ManagedFieldsEntry) bool {
 	var fields map[string]json.RawMessage
-	if entry.Subresource != "" || entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil || fields["f:spec"] == nil {
+	if entry.Subresource != "" || entry.FieldsV1 == nil {
 		return false
 	}
+	setsSpec := json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) == nil && fields["f:spec"] != nil
 	isApply := entry.Operation == metav1.ManagedFieldsOperationApply || entry.Manager == clientSideManager
-	return isApply && !strings.HasPrefix(entry.Manager, "krop")
+	return setsSpec && isApply && !strings.HasPrefix(entry.Manager, "krop")
 }
 
 // request is the write that kubectl apply would make.

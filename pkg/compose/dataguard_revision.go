@@ -36,6 +36,8 @@ func (g *dataGuard) checkRevisionOf(ctx context.Context, plan *engine.Plan, row 
 	facts, err := g.scope.composer.stored().OfRow(ctx, request.instanceKey(), row, deletion.Facts{Protected: deletion.IsProtected(request.Instance)})
 	// The check of edits asks for this consent. The run may have ended since, or the instance may be newer than the edit.
 	lacksConsent := g.scope.movesRevision() && !g.scope.mode.previewsEdit && !g.scope.allowsDataLoss(row)
+	takesData := !repeats && facts.Data != v1alpha1.DataNone
+	leavesNoOrphan := takesData && effect != removes
 	switch {
 	case err != nil:
 		return err
@@ -43,9 +45,9 @@ func (g *dataGuard) checkRevisionOf(ctx context.Context, plan *engine.Plan, row 
 		return rejection.KeepsData("the revision would run it again, which may overwrite data, and the instance is protected: end the protection to accept that")
 	case repeats && lacksConsent:
 		return rejection.KeepsData("the revision would run it again, which may overwrite data: ask the provider for a revision that names the resource in " + v1alpha1.AnnotationAllowDataLoss)
-	case !repeats && facts.Protected && facts.Data != v1alpha1.DataNone:
+	case takesData && facts.Protected:
 		return rejection.KeepsData(fmt.Sprintf("it holds protected data, and the revision would %s: end the protection to accept that", effect))
-	case !repeats && effect != removes && fate.IsGuardedByParent(request.Instance) && facts.Data != v1alpha1.DataNone: // no orphan could stay
+	case leavesNoOrphan && fate.IsGuardedByParent(request.Instance):
 		return rejection.KeepsData(fmt.Sprintf("it holds data that the policy of its parent keeps, and the revision would %s: end that policy to accept that", effect))
 	default:
 		return nil

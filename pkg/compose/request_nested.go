@@ -25,7 +25,8 @@ func rootOf(instance metav1.Object) string {
 // withLatePolicy marks a nested instance that is already being deleted. It is too late to keep that instance, but its data may still
 // exist. The result is nil if nothing changes.
 func withLatePolicy(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-	if !row.Nested || !isTerminating(live) || !row.DeletionPolicy.Keeps() || fate.Marked(live).Policy.Keeps() {
+	isKeptTooLate := row.Nested && isTerminating(live) && row.DeletionPolicy.Keeps()
+	if !isKeptTooLate || fate.Marked(live).Policy.Keeps() {
 		return nil
 	}
 	passed := live.DeepCopy()
