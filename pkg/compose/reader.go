@@ -28,16 +28,14 @@ type reader struct {
 	installed map[v1alpha1.ObjectKey]*readiness.Installed
 }
 
-// observe reads all children that are known to have been written. For the others, the first write fails with AlreadyExists
+// observe reads all children that may have been written. For the others, the first write fails with AlreadyExists
 // if they exist. So does that of a child that was to be deleted, if it is wanted again. If since is 0, it does not ask the cache.
 func (rd *reader) observe(ctx context.Context, since childcache.Moment) {
 	var seen []reading
 	var unread []v1alpha1.ComposedResource
 	for _, row := range rd.inventory.rows {
-		isFound := row.ProducedKey != "" && rd.scope.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
-		mayExist := row.UID != "" || row.RunResult != "" || isFound || mayHaveStandIn(row)
 		isDeleted := row.State == v1alpha1.StateDeleting && !rd.scope.mode.checksOnly
-		if row.Name == "" || !mayExist || row.State == v1alpha1.StateOrphaned || isDeleted {
+		if row.Name == "" || !rd.mayExist(row) || row.State == v1alpha1.StateOrphaned || isDeleted {
 			continue
 		}
 		if object := rd.scope.request.Seen[row.Key()]; object != nil {
@@ -50,6 +48,18 @@ func (rd *reader) observe(ctx context.Context, since childcache.Moment) {
 		return rd.readChild(ctx, row, since)
 	})
 	rd.inventory.recordReads(rd.withRenamed(ctx, append(seen, read...)))
+}
+
+func (rd *reader) mayExist(row v1alpha1.ComposedResource) bool {
+	switch seen := rd.scope.request.Seen; {
+	case row.UID != "", row.RunResult != "", mayHaveStandIn(row):
+		return true
+	case seen != nil: // a dry run has just looked for it
+		return seen[row.Key()] != nil
+	default:
+		// A crash or a backup may have come before the UID was stored. If the plan drops the child, no write would find its marks.
+		return row.HoldsData != v1alpha1.DataNone
+	}
 }
 
 func (rd *reader) readChild(ctx context.Context, row v1alpha1.ComposedResource, since childcache.Moment) reading {

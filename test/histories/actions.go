@@ -25,6 +25,7 @@ type action struct {
 	// hasOutage says that the host fails for a while.
 	hasOutage      bool
 	backsUp        bool
+	usesBackup     bool
 	changesProfile bool
 	// delivers lets the cache catch up first, except on the undelivered objects.
 	delivers    bool
@@ -254,7 +255,7 @@ func restore(p *position, backup *state) *action {
 	if backup.fingerprint == p.fingerprint || !backup.offer.storageSince.Equal(p.offer.storageSince) {
 		return nil
 	}
-	return &action{id: fmt.Sprint("restore", backup.fingerprint), request: judge.Restore, do: func(w *world) error {
+	return &action{id: fmt.Sprint("restore", backup.fingerprint), request: judge.Restore, usesBackup: backup == p.backup, do: func(w *world) error {
 		w.start(w.memory.objects.withStorageOf(backup.objects), backup.offer)
 		return nil
 	}}

@@ -44,8 +44,10 @@ func (g *graph) losesMoreThanWithout(omitted trait, end *position) bool {
 			return false
 		}
 	}
-	for uid := range g.conclude(plain).view.Data {
-		if lost.Has(uid) {
+	for uid, data := range g.conclude(plain).view.Data {
+		// krop spares dropped data if a revision arrives with the drop. A protected instance skips that revision.
+		isSpared := omitted == safeguard && data.Orphan && end.judge.IsDropped(uid)
+		if lost.Has(uid) && !isSpared {
 			return true
 		}
 	}

@@ -58,6 +58,7 @@ func (g *graph) next(p *position, m move) *position {
 	g.judge(n, judge.Step{
 		Request: a.request, File: a.file, Consents: a.consents, HasOutage: a.hasOutage, BacksUp: a.backsUp, Rejected: t.answer != nil, Before: p.view, After: n.view,
 		Sizes: sizesIn(n.writes), Runs: runsIn(t.began, n.writes), Unfinished: m.unfinished, Who: a.who, Edition: a.edition, Warnings: t.warnings,
+		UsesBackup: a.usesBackup,
 	})
 	if restless {
 		n.violations = append(n.violations, judge.Restless)

@@ -132,7 +132,8 @@ var longerHistories = []string{
 	"rename-allowed@5+,pause@2+,remove-allowed", "lose-storage@5+,pause,remove-allowed,orphan,unretain",
 	"retain@1+,restore-oldest,apply@4+,unready,remove-allowed", "retain,backup,rename-allowed,restore",
 	"restore-oldest,apply@4+,slip", "delete,rename-allowed,lose-step,apply,restore-unlisted", "remove-allowed,end-namespace,apply@4+,upgrade",
-	"protect@1+,end-namespace", "retain@1+,end-namespace",
+	"protect@1+,end-namespace", "retain@1+,end-namespace", "lose-storage@2+,backup,retain,restore-unread,drop",
+	"end-namespace,retain@1+,unready,restore-unlisted,end-namespace",
 }
 
 func (s *search) checkLonger(t *testing.T) {

@@ -29,9 +29,8 @@ func viewOf(all objects, edition judge.Edition) judge.View {
 		view.Exists, view.Deleting, view.File = true, instance.GetDeletionTimestamp() != nil, fileOf(instance)
 		view.Ready = text(readyCondition(instance), "status") == "True"
 		readStatus(&view, all, instance, false)
-	} else {
-		markDataOfOrphanedVaults(&view, all)
 	}
+	markDataOfOrphanedVaults(&view, all)
 	return view
 }
 
@@ -39,17 +38,32 @@ func viewOf(all objects, edition judge.Edition) judge.View {
 func markDataOfOrphanedVaults(view *judge.View, all objects) {
 	for _, at := range all.keys(inStore, vaults) {
 		record := all[key{place: inLedger, name: string(all[at].object.GetUID())}].object
-		if record == nil {
+		isOfVault := func(row *unstructured.Unstructured) bool { return text(row, "uid") == string(all[at].object.GetUID()) }
+		if parent := all[instanceKey].object; record == nil || (parent != nil && slices.ContainsFunc(rowsOf(parent), isOfVault)) {
 			continue
 		}
 		readStatus(&judge.View{Data: view.Data}, all, all[at].object, true)
 		for _, row := range rowsOf(all[at].object) {
-			if data, isPlanted := view.Data[text(row, "uid")]; isPlanted && all[key{place: inLedger, name: text(row, "uid")}].object == nil {
-				data.OfConsumer = text(record, "spec", "kept") == string(v1alpha1.KeptConsumer)
-				view.Data[text(row, "uid")] = data
+			uid := text(row, "uid")
+			if holdOf(all[at].object) != "" { // it stands for the newer data under the names of its children
+				uid = all.uidOnHost(row)
+			}
+			if data, isPlanted := view.Data[uid]; isPlanted && all[key{place: inLedger, name: uid}].object == nil {
+				data.Orphan, data.OfConsumer = true, text(record, "spec", "kept") == string(v1alpha1.KeptConsumer)
+				view.Data[uid] = data
 			}
 		}
 	}
+}
+
+// uidOnHost is that of the object with a row's name; empty if there is none.
+func (o objects) uidOnHost(row *unstructured.Unstructured) string {
+	for _, at := range o.keys(onHost, text(row, "resource")) {
+		if object := o[at].object; object.GetName() == text(row, "name") {
+			return string(object.GetUID())
+		}
+	}
+	return ""
 }
 
 func isListed(profile *unstructured.Unstructured) bool {

@@ -51,19 +51,34 @@ func (w *write) checkDataPolicy(ctx context.Context, instance, old *unstructured
 // prepareDeleting is for an update of an instance that is being deleted. Only a safeguard that keeps more still has an effect: a file
 // that lacks the annotation must not delete what its user has retained.
 func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured.Unstructured) error {
-	if err := w.protectDeleting(ctx, instance, old); err != nil {
-		return err
+	if v1alpha1.IsProtected(old) { // last steps are skipped for protected data, so it would otherwise go unsaved
+		v1alpha1.Annotate(instance, v1alpha1.AnnotationProtected, "true")
 	}
-	w.newMarks = fate.ChangesPolicy(old, instance)
+	changesPolicy := fate.ChangesPolicy(old, instance)
+	protects := v1alpha1.IsProtected(instance) && !v1alpha1.IsProtected(old)
+	w.newMarks = changesPolicy || protects
 	if !w.newMarks {
 		return nil
 	}
-	// A teardown that has read the old policy must end before the new one is accepted.
+	// A teardown that has not seen the safeguard must end before it is accepted.
 	if w.unlock == nil {
 		return errNotLocked
 	}
 	choice, _ := w.programs.For(ctx, old, false) // as in the teardown, the current revision stands in for one that can't be loaded
 	w.request.Program = cmp.Or(choice.Program, w.programs.Current())
+	if protects {
+		addWarnings(ctx, "the instance is already being deleted, and a protection does not stop that. Children with data whose deletion has not begun stay as orphans")
+	}
+	if changesPolicy {
+		if err := w.keepMore(ctx, instance, old); err != nil {
+			return err
+		}
+	}
+	return w.countMarks(ctx, instance, old)
+}
+
+// keepMore gives the inventory of an instance that is being deleted a new data policy.
+func (w *write) keepMore(ctx context.Context, instance, old *unstructured.Unstructured) error {
 	if err := w.checkDataPolicy(ctx, instance, old); err != nil {
 		return err
 	}
@@ -78,24 +93,7 @@ func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured
 		return err
 	}
 	w.request.Program.ReviewData(instance, composition.Resources, nil)
-	if err := engine.SetComposition(instance, composition); err != nil {
-		return err
-	}
-	return w.countMarks(ctx, instance, old)
-}
-
-// protectDeleting keeps a protection to the end. Last steps are skipped for protected data, so it would otherwise go unsaved.
-func (w *write) protectDeleting(ctx context.Context, instance, old *unstructured.Unstructured) error {
-	switch {
-	case v1alpha1.IsProtected(old):
-		v1alpha1.Annotate(instance, v1alpha1.AnnotationProtected, "true")
-	case !v1alpha1.IsProtected(instance):
-	case w.unlock == nil: // a teardown that has not seen the protection must end first
-		return errNotLocked
-	default:
-		addWarnings(ctx, "the instance is already being deleted, and a protection does not stop that. Children with data whose deletion has not begun stay as orphans")
-	}
-	return nil
+	return engine.SetComposition(instance, composition)
 }
 
 // inheritPolicy is for a copy that a connected cluster has got back from a backup. Nobody has ordered it, and its file may be older than the

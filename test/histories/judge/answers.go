@@ -62,7 +62,12 @@ func (n Names) isHarmless(step Step) bool {
 		return !before.File.Protected
 	case Edit:
 		isBetweenRevisions := slices.ContainsFunc(n.asked[:], func(r nameRequest) bool { return r.interrupted })
-		return !isBetweenRevisions && !slices.ContainsFunc(step.Before.Instances[:], step.renames)
+		// A rollback that only undoes its own part of a name still asks for the part that the profile has changed.
+		asksForOtherName := func(i Instance) bool {
+			return i.hasData() && step.Edition.Renamed != step.Before.Edition.Renamed && !i.Uses.fitsProfile(step.Before)
+		}
+		instances := step.Before.Instances[:]
+		return !isBetweenRevisions && !slices.ContainsFunc(instances, step.renames) && !slices.ContainsFunc(instances, asksForOtherName)
 	default:
 		return step.Request == EditWithConsent
 	}
@@ -71,9 +76,10 @@ func (n Names) isHarmless(step Step) bool {
 func (n Names) isHarmlessWrite(step Step, before Instance) bool {
 	switch {
 	case before.hasData() && before.Uses.fitsFile(step.File):
-		// After a change by the provider, the same file wants another name, which may be taken.
+		// After a change by the provider, the same file wants another name, which may be taken. A protected instance must not ask for it.
 		isSettled := before.Uses.fitsEdition(step.Before.Edition) && before.Uses.fitsProfile(step.Before)
-		return isSettled || n.isAvailable(step)
+		asksForThatName := step.File.Protected && step.File.Switched != before.File.Switched
+		return isSettled || (!asksForThatName && n.isAvailable(step))
 	case before.hasData() && step.File.Protected:
 		return false
 	default:

@@ -30,12 +30,13 @@ type Run struct {
 func (j *Judge) noteRuns(step Step) (found []Violation) {
 	if step.Request == Restore { // the restored instance knows of no run
 		j.ranFor = ""
+		j.keepsRun = j.keepsRun || (step.Before.Saving && step.Before.File.Protected)
 	}
 	for _, run := range step.Runs {
 		switch run.Change {
 		case Started:
 			found = append(found, j.checkStart(run))
-			j.ranFor = run.Deleted
+			j.ranFor, j.keepsRun = run.Deleted, false
 			j.noteSaving(run.Data, func(a *asked) { a.saving = true })
 		case Succeeded:
 			j.noteSaving(run.Data, func(a *asked) { a.saved = a.saving })
@@ -72,7 +73,7 @@ func (j Judge) checkSaved(step Step, uid string) Violation {
 	after, exists := step.After.Data[uid]
 	hasEnded := step.Before.Saving && !step.After.Exists && !j.restored
 	switch {
-	case !before.Saved, a.unattached, a.dropped, a.consented, a.deletedAsOrphan, before.Orphan && step.Before.Edition.Removed:
+	case !before.Saved, a.unattached, a.dropped, a.consented, a.deletedAsOrphan, (before.Orphan || a.orphaned) && step.Before.Edition.Removed:
 		return ""
 	case !exists && !a.saved && !step.After.IsLiving():
 		return DeletedUnsaved

@@ -70,6 +70,9 @@ func (n Names) Next(step Step) (Names, []Violation) {
 		if step.Unfinished && after.hasData() && !after.Uses.fitsFile(after.File) { // nor whether the child has left its present name
 			n.unwritten = append(slices.Clip(n.unwritten), choice{who, !after.File.Switched})
 		}
+		if step.Unfinished && step.Request == Write && who == step.Who && step.switchesName() { // the reservations come before the instance is stored
+			n.unwritten = append(slices.Clip(n.unwritten), choice{who, true}, choice{who, false})
+		}
 		n.asked[who].interrupted = step.Unfinished && (n.asked[who].interrupted || n.asked[who].byProvider)
 		if !after.Exists || after.Uses != before.Uses {
 			n.asked[who] = n.asked[who].remaining(after, step.After.Edition)

@@ -9,6 +9,7 @@ type Judge struct {
 	Edition Edition
 
 	asked      map[string]asked // by the UID of the data
+	atBackup   map[string]asked
 	restored   bool
 	unfinished bool
 	// hasConsent says that an edit had one. Its revision keeps that for an instance that gets it late.
@@ -21,6 +22,8 @@ type Judge struct {
 	leftProtected bool
 	// ranFor is the UID of the instance whose last step was created most recently.
 	ranFor string
+	// keepsRun says that a protection has kept the object of a last step through a restore.
+	keepsRun bool
 }
 
 // asked is what people have asked for one object with data.
@@ -35,15 +38,19 @@ type asked struct {
 	released bool
 	// hadPolicy says that such a policy has applied to it at some time.
 	hadPolicy bool
+	// mayLackPolicy says that a restore has come before that policy was sure to have reached it.
+	mayLackPolicy bool
 	// unguarded says that a restored instance has made it, which lacks the safeguards of the latest file, or that these came
-	// while it was stray.
+	// while it was stray, or after both its removal and the deletion of its instance.
 	unguarded bool
-	// stray says that its instance has gone, and that no other has taken it back.
+	// stray says that its instance has gone, or was restored without it, and that none has taken it back.
 	stray bool
 	// saving says that a last step has begun to save it since a living instance has used it, and saved that this has succeeded.
 	saving, saved bool
 	// unattached says that it was made beside the data of a server, which has not named it since. Nothing can have written to it.
 	unattached bool
+	// orphaned says that it is an orphan, or was one when the deletion of its instance began.
+	orphaned bool
 }
 
 func (a asked) toGo() bool { return a.dropped || a.deleted || a.consented || a.deletedAsOrphan }
@@ -56,6 +63,9 @@ func (j Judge) Next(step Step) (Judge, []Violation) {
 	earlier := j.asked
 	j.asked = map[string]asked{}
 	maps.Copy(j.asked, earlier)
+	if step.BacksUp {
+		j.atBackup = earlier
+	}
 	if !step.Rejected {
 		j.noteRequest(step)
 	}
@@ -66,6 +76,7 @@ func (j Judge) Next(step Step) (Judge, []Violation) {
 }
 
 func (j *Judge) noteRequest(step Step) {
+	policy := j.File.Policy
 	switch step.Request {
 	case Write:
 		j.File = step.File
@@ -86,6 +97,12 @@ func (j *Judge) noteRequest(step Step) {
 		if j.File.Policy != "" {
 			a.hadPolicy = true
 		}
+		if step.Request == Restore && policy != "" && j.File.Policy == "" {
+			a.mayLackPolicy = true
+		}
+		if then := j.atBackup[uid]; step.UsesBackup && then.deleted && a.stray { // the deletion goes on
+			a.deleted, a.saving, a.saved = true, then.saving, then.saved
+		}
 		j.asked[uid] = a
 	}
 }
@@ -94,7 +111,11 @@ func (a asked) after(step Step, data Data) asked {
 	before := step.Before
 	switch step.Request {
 	case Write:
-		a.unguarded = a.stray && before.Exists && (a.unguarded || !a.hadPolicy)
+		isOnItsWay := a.dropped && before.Deleting && !a.hadPolicy
+		a.unguarded = isOnItsWay || (a.stray && before.Exists && (a.unguarded || !a.hadPolicy || a.mayLackPolicy))
+		if step.Unfinished && before.IsLiving() && !before.wants(data) && step.After.wants(data) { // it may have been taken back
+			a.released = false
+		}
 		if before.File.Dropped && !step.File.Dropped && !before.Unlisted { // the request stands until the data is wanted again
 			a.dropped = false
 		} else if step.File.Dropped && step.Consents && isDroppedBy(step, data) {
@@ -146,31 +167,38 @@ func (j *Judge) noteResult(step Step) {
 	}
 	for uid, data := range step.After.Data {
 		a, isKnown := j.asked[uid]
-		if stored := step.After.File; !isKnown {
-			a.unguarded = stored.Policy != j.File.Policy || stored.Protected != j.File.Protected
+		lacksSafeguards := step.After.File.Policy != j.File.Policy || step.After.File.Protected != j.File.Protected
+		if !isKnown {
+			a.unguarded = lacksSafeguards
 			a.unattached = data.Bypassed
+			a.deleted = step.After.Deleting // a nested instance has made it while its parent was paused
 			a.consented = j.hasConsent && !step.After.Edition.has(data) // an instance on an earlier revision has made it
 		}
+		a.orphaned = data.Orphan || (a.orphaned && step.After.Deleting)
 		if data.Attached {
 			a.unattached = false
 		}
 		if a.stray && data.InUse && step.Request != Restore {
-			a.unguarded = false
+			a.unguarded, a.mayLackPolicy = a.unguarded && lacksSafeguards, false
 		}
-		a.stray = !data.InUse && (a.stray || !step.After.Exists)
+		isForgotten := step.Request == Restore && step.Before.Data[uid].InUse
+		a.stray = !data.InUse && (a.stray || !step.After.Exists || isForgotten)
 		if j.File.Policy != "" || data.KeptByPolicy {
 			a.hadPolicy = true
 		}
-		if !step.Unfinished {
+		staysReleased := a.released && step.After.Held // a held instance lists it, and has not taken it back
+		if !step.Unfinished && !staysReleased {
 			// After a crash, the status may lack data that the instance has taken, until its next pass gets that far.
-			showsRelease := a.released || step.Before.Data[uid].InUse || step.After.isFree()
+			// A nested instance may still be on its way out, with its last step.
+			hasLeft := step.Before.Data[uid].InUse && !step.After.Saving
+			showsRelease := a.released || hasLeft || step.After.isFree()
 			a.released = a.hadPolicy && !data.InUse && !data.Orphan && showsRelease
 		}
 		if !step.Unfinished && step.After.isFree() && step.After.wants(data) {
 			a.dropped = false
 		}
 		// A step goes on after a restore until the sweep removes its object. That of a nested instance goes on beside a new parent.
-		stepGoesOn := step.After.Saving || (step.Request == Restore && step.Unfinished)
+		stepGoesOn := step.After.Saving || j.keepsRun || (step.Request == Restore && step.Unfinished)
 		if step.After.IsLiving() && !stepGoesOn {
 			a.saving, a.saved = false, false
 		}
@@ -183,6 +211,9 @@ func (j *Judge) noteResult(step Step) {
 
 // HasConsent says whether the provider has allowed the loss of the data with this UID.
 func (j Judge) HasConsent(uid string) bool { return j.asked[uid].consented }
+
+// IsDropped says whether the user has allowed that.
+func (j Judge) IsDropped(uid string) bool { return j.asked[uid].dropped }
 
 // Counts says whether krop has to treat the object as data now.
 func (j Judge) Counts(data Data) bool {

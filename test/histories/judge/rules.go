@@ -41,6 +41,9 @@ func (j Judge) checkData(step Step, uid string) []Violation {
 	a, before := j.asked[uid], step.Before.Data[uid]
 	if a.unguarded {
 		j.File = step.Before.File
+		if step.Request == Restore {
+			j.File = step.After.File
+		}
 	}
 	after, exists := step.After.Data[uid]
 	if !exists {
@@ -115,7 +118,7 @@ func (j Judge) checkSurvivor(step Step, uid string) Violation {
 		return ""
 	case !data.InUse && !data.Orphan:
 		return Forgotten
-	case step.After.File.Protected && !a.dropped: // the instance keeps its revision
+	case step.After.File.Protected && (!a.dropped || !step.After.File.Dropped): // the instance keeps its revision
 		return ""
 	case a.toGo() && !data.Orphan && step.After.Ready, j.isPlainRequest(step, uid):
 		return NotDeleted

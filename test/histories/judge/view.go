@@ -153,6 +153,8 @@ type Step struct {
 	Consents bool
 	// BacksUp says that the administrator saves the state from before the step.
 	BacksUp bool
+	// UsesBackup says that a restore is of that state.
+	UsesBackup bool
 	// HasOutage says that the host has failed for a while.
 	HasOutage bool
 	// Who is the instance of a user's request, and Warnings are those of its answer.
