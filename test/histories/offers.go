@@ -98,8 +98,10 @@ func (w *world) edit(edition judge.Edition, consents bool) error {
 	id, present := fmt.Sprint(w.offer.id, edition, consents), w.offer.edition
 	takesData := edition.Renamed != present.Renamed || edition.Removed != present.Removed
 	lacksConsent := takesData && !consents
-	if w.offers[id] == nil || lacksConsent || w.shape.isOutside {
-		edited := w.published.get(blueprintKey)
+	edited := w.published.get(blueprintKey)
+	// A bare id that stays in the file counts no more. Whether krop asks for another consent depends on the instance's data.
+	mayBeAsked := consents && edited.GetAnnotations()[v1alpha1.AnnotationAllowDataLoss] != ""
+	if w.offers[id] == nil || lacksConsent || mayBeAsked || w.shape.isOutside {
 		kept, hasKept, _ := unstructured.NestedMap(edited.Object, "spec", "schema", "kept")
 		edited.Object["spec"] = w.shape.blueprint(edition).Object["spec"]
 		if hasKept && !edition.Extended { // dropping the field that a rollback has kept would break the API
@@ -108,6 +110,9 @@ func (w *world) edit(edition judge.Edition, consents bool) error {
 		if err := w.publish(edited, consents); err != nil {
 			return err
 		}
+	}
+	if mayBeAsked {
+		id += w.published.get(blueprintKey).GetAnnotations()[v1alpha1.AnnotationAllowDataLoss]
 	}
 	w.start(w.memory.objects, w.keepOffer(id, edition))
 	return nil

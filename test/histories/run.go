@@ -133,7 +133,7 @@ var longerHistories = []string{
 	"retain@1+,restore-oldest,apply@4+,unready,remove-allowed", "retain,backup,rename-allowed,restore",
 	"restore-oldest,apply@4+,slip", "delete,rename-allowed,lose-step,apply,restore-unlisted", "remove-allowed,end-namespace,apply@4+,upgrade",
 	"protect@1+,end-namespace", "retain@1+,end-namespace", "lose-storage@2+,backup,retain,restore-unread,drop",
-	"end-namespace,retain@1+,unready,restore-unlisted,end-namespace",
+	"end-namespace,retain@1+,unready,restore-unlisted,end-namespace", "pause,drop,add,unlist",
 }
 
 func (s *search) checkLonger(t *testing.T) {

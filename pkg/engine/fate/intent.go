@@ -63,6 +63,10 @@ func AfterUpdate(row *v1alpha1.ComposedResource, update Update) {
 		if update.Destructive && update.By == v1alpha1.CauseInstanceChanged && isOnlyChange {
 			row.RequestedHash = update.HashAfter
 		}
+		// The update has taken an earlier request back. An object that is read may lead to the same hash later.
+		if row.RequestedHash != update.HashAfter {
+			EndRequest(row)
+		}
 	}
 }
 

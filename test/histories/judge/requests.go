@@ -171,7 +171,7 @@ func (j *Judge) noteResult(step Step) {
 		if !isKnown {
 			a.unguarded = lacksSafeguards
 			a.unattached = data.Bypassed
-			a.deleted = step.After.Deleting // a nested instance has made it while its parent was paused
+			a.deleted = step.After.Deleting                             // a nested instance has made it while its parent was paused
 			a.consented = j.hasConsent && !step.After.Edition.has(data) // an instance on an earlier revision has made it
 		}
 		a.orphaned = data.Orphan || (a.orphaned && step.After.Deleting)
