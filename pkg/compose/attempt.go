@@ -11,10 +11,10 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
-	"go.opendefense.cloud/krop/pkg/engine/readiness"
 	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
@@ -111,7 +111,7 @@ func (a attempt) mayUndoNewer() bool {
 // changesWorkload counts each custom resource as a workload, since its operator may run anything.
 func (a attempt) changesWorkload() bool {
 	kind := a.node.GVK.GroupKind()
-	if !readiness.IsWorkload(kind) && !fate.IsCustom(kind.Group) {
+	if !workloads.Is(kind) && !fate.IsCustom(kind.Group) {
 		return false
 	}
 	return a.child.Observed == nil || hashOf(a.child.Observed) != a.hash()

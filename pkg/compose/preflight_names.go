@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -20,7 +20,7 @@ const maxStatefulSetName = 52
 func (p *preflight) checkNameLengths(plan *engine.Plan) (findings []rejection.Finding) {
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if !p.scope.mode.isWrite || node.GVK.GroupKind() != (schema.GroupKind{Group: "apps", Kind: "StatefulSet"}) {
+		if !p.scope.mode.isWrite || node.GVK.GroupKind() != workloads.StatefulSet {
 			continue
 		}
 		for _, child := range node.Children {

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -36,7 +37,7 @@ func hasLostAClaim(row v1alpha1.ComposedResource) bool {
 
 // mayHaveKeptVolumes is false where krop has checked the claims.
 func mayHaveKeptVolumes(row v1alpha1.ComposedResource) bool {
-	return isRecreated(row) && !hasLostAClaim(row) && row.Key().GroupResource != deletion.StatefulSets && deletion.LeavesClaims(row.Key(), row.HoldsData)
+	return isRecreated(row) && !hasLostAClaim(row) && row.Key().GroupResource != workloads.StatefulSets.GroupResource() && deletion.LeavesClaims(row.Key(), row.HoldsData)
 }
 
 // losses describes the children that were created again, and returns the value that acknowledges just these.

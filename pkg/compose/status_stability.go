@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
@@ -20,7 +21,7 @@ func (s *status) observeStability(plan *engine.Plan, stored *unstructured.Unstru
 	before, _ := engine.CompositionOf(stored) // begin has read it
 	s.composition.Previous = rollout.ObserveStability(s.composition, rollout.StabilityObservation{
 		Ready: s.health.Summary == v1alpha1.SummaryActive, Time: time.Now(), WasScaledToZero: rollout.IsScaledToZero(before.Resources),
-		RollingOut: string(cmp.Or(firstWith(plan, readiness.IsRollingOut), growing)), Refused: cmp.Or(string(firstWith(plan, isRefused)), firstFailedRun(s.composition.Resources)),
+		RollingOut: string(cmp.Or(firstWith(plan, workloads.IsRollingOut), growing)), Refused: cmp.Or(string(firstWith(plan, isRefused)), firstFailedRun(s.composition.Resources)),
 	})
 }
 

@@ -111,7 +111,7 @@ func (w *writer) apply(ctx context.Context, at plane.Plane, a attempt, live *uns
 	}
 	options.Disown, options.TakeOver = w.scope.takeover.Disowned(a.givenUp(live), a.child.Object, live), a.foreign != nil && !engine.Marked(a.foreign)
 	options.Spared = a.spared(live, options.FieldManager)
-	return at.Apply(ctx, a.node.GVR, volumes.WithLiveSizes(a.child.Key, a.node.WithExternal(a.child.Object, nil), live), live, options)
+	return at.Apply(ctx, a.node.GVR, a.held(live).Applied(a.child.Object, live), live, options)
 }
 
 // dryRunApply can't give up external fields. So that the API server doesn't remove them, it applies their present values.
@@ -119,7 +119,7 @@ func (w *writer) dryRunApply(ctx context.Context, at plane.Plane, a attempt, liv
 	live = w.scope.request.withOtherWritersFields(live, a.row)
 	options := w.scope.dryRunOptions()
 	options.Spared = a.spared(live, options.FieldManager)
-	return at.Apply(ctx, a.node.GVR, volumes.WithLiveSizes(a.child.Key, a.withKeptValues(live), live), live, options)
+	return at.Apply(ctx, a.node.GVR, a.withKeptValues(live), live, options)
 }
 
 // resizer is false unless the StatefulSet exists and stays, and its plane is known.

@@ -10,7 +10,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/composite"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
 const (
@@ -29,11 +28,10 @@ type normalized struct {
 
 func (w *writer) driftOf(a attempt, object *unstructured.Unstructured) engine.Drift {
 	desired := a.node.WithGenerated(a.child.Object, object, engine.GeneratedKey.Placeholder)
-	desired = volumes.WithLiveSizes(a.child.Key, desired, object)
 	if a.node.Composed || a.node.Managed {
 		desired = composite.WithResolved(desired, object)
 	}
-	return engine.DriftOf(a.node.WithExternal(desired, nil), object, w.scope.writeOptions().FieldManager)
+	return engine.DriftOf(a.held(object).Applied(desired, object), object, w.scope.writeOptions().FieldManager)
 }
 
 // isStillUpToDate is isUpToDate without repeating a comparison, which is the costliest step of a pass. It must not be called in parallel.

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
@@ -69,13 +70,10 @@ func (c Child) IsWorkspace() bool {
 	return c.GroupResource == fate.Workspaces && c.Target != v1alpha1.TargetHost
 }
 
-// StatefulSets create volume claims that outlive them.
-var StatefulSets = schema.GroupResource{Group: "apps", Resource: "statefulsets"}
-
 // LeavesClaims is true for StatefulSets, and for what may make some: releases, and operators' objects with data. An empty mark counts as data.
 func LeavesClaims(child v1alpha1.ObjectKey, data v1alpha1.DataMark) bool {
 	isOfOperator := child.Target == v1alpha1.TargetHost && child.Namespace != "" && fate.IsCustom(child.Group) && data != v1alpha1.DataNone
-	return isOfOperator || child.GroupResource == StatefulSets || knownkinds.ReleaseOf(child.GroupResource) != nil
+	return isOfOperator || child.GroupResource == workloads.StatefulSets.GroupResource() || knownkinds.ReleaseOf(child.GroupResource) != nil
 }
 
 // ErrBeingSaved says that a container has data in it whose last step has not ended. It stays only if that fails.

@@ -19,22 +19,7 @@ type FieldPath []string
 // WithExternal returns the child with its external fields as they are in live. If live is nil, the result has none of them: that is
 // what krop applies once the child exists. The result shares values with both objects.
 func (n *Node) WithExternal(child, live *unstructured.Unstructured) *unstructured.Unstructured {
-	if len(n.ExternalFields) == 0 {
-		return child
-	}
-	var from map[string]any
-	if live != nil {
-		from = live.Object
-	}
-	out := child.Object
-	if isSecret(child) {
-		// Servers store stringData as data. Applied without data, they would remove all of it.
-		out = withStringData(out)
-	}
-	for _, path := range n.ExternalFields {
-		out, _ = transplant(out, from, path).(map[string]any)
-	}
-	return &unstructured.Unstructured{Object: out}
+	return n.Held().Kept(child, live)
 }
 
 // transplant returns the object with the value that from has at the path. Without such a value, the field is removed.
@@ -87,7 +72,13 @@ func elementAt(list []any, key string) int {
 // OwnedExternal returns the external fields of the child that krop owns in live; nil if there are none. krop owns them after it has
 // created the child. It has to give them up before it applies the child without them, or else the API server would remove them.
 func (n *Node) OwnedExternal(child, live *unstructured.Unstructured) *fieldpath.Set {
-	if len(n.ExternalFields) == 0 || live == nil {
+	return n.Held().Owned(child, live)
+}
+
+// Owned is OwnedExternal for all fields that are given up.
+func (h HeldFields) Owned(child, live *unstructured.Unstructured) *fieldpath.Set {
+	givenUp := h.GivenUp()
+	if len(givenUp) == 0 || live == nil {
 		return nil
 	}
 	owned := fieldpath.NewSet()
@@ -96,7 +87,7 @@ func (n *Node) OwnedExternal(child, live *unstructured.Unstructured) *fieldpath.
 			continue
 		}
 		for path := range fieldsOf(entry).All() {
-			if slices.ContainsFunc(n.ExternalFields, func(external FieldPath) bool { return external.covers(path, child.Object) }) {
+			if slices.ContainsFunc(givenUp, func(external FieldPath) bool { return external.covers(path, child.Object) }) {
 				owned.Insert(path.Copy())
 			}
 		}

@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
-	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // Running Pods go on using a ConfigMap or a Service by its old name. So if a child gets another name, the old one stays until the
@@ -20,10 +19,7 @@ import (
 // each with a Pod or two.
 const laterGenerations = 2
 
-var (
-	podInputs   = []schema.GroupResource{{Resource: "configmaps"}, {Resource: "secrets"}, {Resource: "serviceaccounts"}}
-	deployments = schema.GroupResource{Group: "apps", Resource: "deployments"}
-)
+var deployments = workloads.Deployments.GroupResource()
 
 // keptForWorkloads returns the old children that stay, each with a workload that has not moved on. The rows of a node are newest first.
 func (p *Plan) keptForWorkloads(rows []v1alpha1.ComposedResource, wanted map[v1alpha1.ObjectKey]bool) map[v1alpha1.ObjectKey]v1alpha1.NodeID {
@@ -69,7 +65,7 @@ func (p *Plan) awaitedBy(row v1alpha1.ComposedResource) v1alpha1.NodeID {
 	// A member of a list may as well be removed.
 	isRenamed := node != nil && !node.Collection && node.Outcome == Desired && node.couldRender(row)
 	switch {
-	case isRenamed && (slices.Contains(podInputs, resource) || (!readiness.IsWorkload(node.GVK.GroupKind()) && node.childrenAreReady())):
+	case isRenamed && (workloads.IsPassiveInput(resource) || (!workloads.Is(node.GVK.GroupKind()) && node.childrenAreReady())):
 		return p.readerBehind(node.ID)
 	case isRenamed && resource == deployments && slices.ContainsFunc(node.Children, Child.needsPredecessor):
 		return node.ID
@@ -100,7 +96,7 @@ func (p *Plan) laterDeploymentBehind(row v1alpha1.ComposedResource) v1alpha1.Nod
 }
 
 // needsPredecessor is false for a Deployment whose author wants no two generations of Pods at once.
-func (c Child) needsPredecessor() bool { return readiness.Surges(c.Object) && c.isBehind() }
+func (c Child) needsPredecessor() bool { return workloads.Surges(c.Object) && c.isBehind() }
 
 // readerBehind is the first workload that reads a node, and may still have Pods of an earlier plan; empty if there is none. It may
 // read it through others, as an address in a ConfigMap.
@@ -110,7 +106,7 @@ func (p *Plan) readerBehind(id v1alpha1.NodeID) v1alpha1.NodeID {
 		node := &p.Nodes[i]
 		switch {
 		case node.External, !read.HasAny(node.Traits.Reads...):
-		case !readiness.IsWorkload(node.GVK.GroupKind()):
+		case !workloads.Is(node.GVK.GroupKind()):
 			read.Insert(node.ID)
 		case node.undecided() || slices.ContainsFunc(node.Children, Child.isBehind):
 			return node.ID
@@ -126,7 +122,7 @@ func (c Child) isBehind() bool {
 	if c.Observed == nil {
 		return true
 	}
-	return !c.isWritten() || readiness.IsReplacingPods(c.Observed)
+	return !c.isWritten() || workloads.IsReplacingPods(c.Observed)
 }
 
 // isWritten is for a child that is observed.

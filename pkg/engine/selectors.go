@@ -8,13 +8,16 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/readiness"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 )
 
 // A Service gets a new selector at once, and Pods get new labels one by one. So that it keeps its endpoints, the Service keeps its
 // selector until the new Pods can take over. The labels that both have would select all of them, but perhaps also another tenant's.
 
-var services = schema.GroupResource{Resource: "services"}
+var (
+	services     = schema.GroupResource{Resource: "services"}
+	heldSelector = HeldFields{{Path: FieldPath{"spec", "selector"}}}
+)
 
 // delaySelectors changes the planned Services in that way. All nodes must have been visited.
 func (p *planner) delaySelectors() {
@@ -33,8 +36,7 @@ func (p *planner) delaySelectors() {
 
 // keepSelector copies the object, which expressions may have read.
 func (p *planner) keepSelector(node *NodePlan, service *Child) {
-	service.Object = service.Object.DeepCopy()
-	_ = unstructured.SetNestedStringMap(service.Object.Object, labelsAt(service.Observed, "selector"), "spec", "selector") // it has one
+	service.Object = heldSelector.Kept(service.Object, service.Observed).DeepCopy()
 	p.naming.mark(node.Node, service.Object)
 	if service.hashed != nil {
 		service.hashed = node.WithExternal(service.Object, nil).DeepCopy()
@@ -43,13 +45,13 @@ func (p *planner) keepSelector(node *NodePlan, service *Child) {
 
 // awaitsPods says whether the planned selector has a label that only the next Pods of one of the Service's workloads get.
 func (p *planner) awaitsPods(service Child) bool {
-	planned, live := labelsAt(service.Object, "selector"), labelsAt(service.Observed, "selector")
+	planned, live := selectorOf(service.Object), selectorOf(service.Observed)
 	if len(live) == 0 || selects(planned, live) {
 		return false
 	}
 	for key, workload := range p.observed {
-		own := labelsAt(workload, "selector", "matchLabels")
-		isBeside := key.Target == service.Key.Target && key.Namespace == service.Key.Namespace && readiness.IsWorkload(workload.GroupVersionKind().GroupKind())
+		own := workloads.Of(workload).Selector().MatchLabels
+		isBeside := key.Target == service.Key.Target && key.Namespace == service.Key.Namespace
 		if !isBeside || len(own) == 0 || !selects(own, live) || !selects(own, planned) { // the Service may be meant to switch to another
 			continue
 		}
@@ -70,7 +72,7 @@ func (p *planner) lacksPodsFor(key v1alpha1.ObjectKey, live, planned labels.Set)
 	if !next.isBehind() || !selects(planned, podLabels(next.Object)) {
 		return false
 	}
-	return selects(live, podLabels(next.Object)) || !next.isWritten() || !readiness.HasMostlyNewPods(workload)
+	return selects(live, podLabels(next.Object)) || !next.isWritten() || !workloads.HasMostlyNewPods(workload)
 }
 
 // planFor finds the plan of an existing child. Without one, it says whether a node that has to wait may yet want the child.
@@ -90,14 +92,14 @@ func selects(selector, of labels.Set) bool {
 }
 
 func podLabels(workload *unstructured.Unstructured) labels.Set {
-	return labelsAt(workload, "template", "metadata", "labels")
+	return workloads.Of(workload).PodLabels()
 }
 
-// labelsAt reads a map below spec. The object may be nil.
-func labelsAt(object *unstructured.Unstructured, path ...string) labels.Set {
-	if object == nil {
+// selectorOf is that of a Service, which may be nil.
+func selectorOf(service *unstructured.Unstructured) labels.Set {
+	if service == nil {
 		return nil
 	}
-	found, _, _ := unstructured.NestedStringMap(object.Object, append([]string{"spec"}, path...)...)
+	found, _, _ := unstructured.NestedStringMap(service.Object, "spec", "selector")
 	return found
 }

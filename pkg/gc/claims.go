@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
@@ -46,7 +47,7 @@ func (n *neighbours) RecordClaims(ctx context.Context, child deletion.Child, liv
 			Target: child.Target, Host: child.Host, APIVersion: volumeClaims.Version, Kind: "PersistentVolumeClaim", Resource: volumeClaims.Resource,
 			Namespace: claim.GetNamespace(), Name: claim.GetName(), UID: claim.GetUID(), StatefulSet: claim.statefulSet,
 		}
-		if child.GroupResource != deletion.StatefulSets {
+		if child.GroupResource != workloads.StatefulSets.GroupResource() {
 			record.Child.Release = &v1alpha1.OrphanRelease{
 				APIVersion: live.GetAPIVersion(), Kind: live.GetKind(), Resource: child.Resource, Namespace: child.Namespace, Name: child.Name,
 			}
@@ -69,17 +70,15 @@ func (n *neighbours) claimsLeftBy(ctx context.Context, child deletion.Child, liv
 	if err != nil {
 		return nil, err
 	}
-	if r, isRelease := release.Of(child.Instance, child.ObjectKey, live); isRelease {
-		return claimsLeftByRelease(ctx, at, r)
-	}
-	if child.GroupResource == deletion.StatefulSets {
-		return claimsLeftBySet(ctx, at, live)
-	}
-	statefulSets, err := workload.StatefulSets(ctx, at, live)
+	statefulSets, err := workload.Behind(ctx, at, child.Instance, workload.Live{Key: child.ObjectKey, Object: live}, workloads.StatefulSets)
 	if err != nil {
 		return nil, err
 	}
-	return claimsLeftBySets(ctx, at, statefulSets)
+	left, err := claimsLeftBySets(ctx, at, statefulSets)
+	if r, isRelease := release.Of(child.Instance, child.ObjectKey, live); isRelease && err == nil {
+		return withClaimsOfRelease(ctx, at, r, left)
+	}
+	return left, err
 }
 
 func claimsLeftBySets(ctx context.Context, at plane.Plane, statefulSets []*unstructured.Unstructured) (left []leftClaim, _ error) {
@@ -95,7 +94,7 @@ func claimsLeftBySets(ctx context.Context, at plane.Plane, statefulSets []*unstr
 
 // claimsLeftBySet also finds the claims of replicas that the StatefulSet had earlier, and those that were restored for it.
 func claimsLeftBySet(ctx context.Context, at plane.Plane, live *unstructured.Unstructured) (left []leftClaim, _ error) {
-	set, hasClaims := volumes.Of(v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: deletion.StatefulSets}, live)
+	set, hasClaims := volumes.Of(v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: workloads.StatefulSets.GroupResource()}, live)
 	if !hasClaims {
 		return nil, nil
 	}
@@ -182,7 +181,7 @@ func statefulSetOf(ctx context.Context, at plane.Plane, record v1alpha1.OrphanSp
 	if record.Child.StatefulSet == "" {
 		return nil, nil
 	}
-	set, err := at.Get(ctx, plane.Object{GVR: release.StatefulSets, Namespace: record.Child.Namespace, Name: record.Child.StatefulSet})
+	set, err := at.Get(ctx, plane.Object{GVR: workloads.StatefulSets, Namespace: record.Child.Namespace, Name: record.Child.StatefulSet})
 	if plane.IsGone(err) {
 		return nil, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -24,7 +25,7 @@ func leaveClaim(t *testing.T) (s *stepped, claim *unstructured.Unstructured) {
 	set := &unstructured.Unstructured{}
 	s.must(yaml.Unmarshal([]byte(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {namespace: default, name: db},
   spec: {selector: {}, volumeClaimTemplates: [{metadata: {name: data}}]}}`), set))
-	at := v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: deletion.StatefulSets, Namespace: "default", Name: "db"}
+	at := v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: workloads.StatefulSets.GroupResource(), Namespace: "default", Name: "db"}
 	s.must(s.Neighbours().RecordClaims(t.Context(), deletion.Child{ObjectKey: at, Instance: steppedKey, InstanceUID: "gone"}, set))
 	s.wantOrphan("data-db-0", v1alpha1.CauseStatefulSetDeleted, v1alpha1.KeptData)
 	return s, claim
@@ -48,14 +49,14 @@ func TestARestoredClaimWithoutLabelsBecomesAnOrphanToo(t *testing.T) {
 		set := &unstructured.Unstructured{}
 		s.must(yaml.Unmarshal([]byte(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {namespace: default, name: db},
   spec: {replicas: `+replicas+`, selector: {matchLabels: {app: db}}, volumeClaimTemplates: [{metadata: {name: data}}]}}`), set))
-		at := v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: deletion.StatefulSets, Namespace: "default", Name: "db"}
+		at := v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: workloads.StatefulSets.GroupResource(), Namespace: "default", Name: "db"}
 		s.must(s.Neighbours().RecordClaims(t.Context(), deletion.Child{ObjectKey: at, Instance: steppedKey, InstanceUID: "gone"}, set))
 		s.wantOrphan("data-db-0", v1alpha1.CauseStatefulSetDeleted, v1alpha1.KeptData)
 	}
 }
 
 func TestDeletingItsOrphanSparesAVolumeThatIsUsedAgain(t *testing.T) {
-	sets := deletion.StatefulSets.WithVersion("v1")
+	sets := workloads.StatefulSets.GroupResource().WithVersion("v1")
 	for name, use := range map[string]func(*stepped, *unstructured.Unstructured){
 		"another claim has its name":     func(_ *stepped, claim *unstructured.Unstructured) { claim.SetUID("another") },
 		"an instance has adopted it":     func(_ *stepped, claim *unstructured.Unstructured) { claim.SetLabels(plainChild("x", "2").GetLabels()) },
@@ -79,7 +80,7 @@ func withPasswordOfClaim(t *testing.T) *stepped {
 	s, _ := leaveClaim(t)
 	s.Serve(testExport, only(testProgram("v2",
 		engine.Node{ID: "pass", Target: v1alpha1.TargetHost, GVR: testGVR, Generated: []engine.GeneratedKey{{Name: "key"}}, Data: new(true)},
-		engine.Node{ID: "db", Target: v1alpha1.TargetHost, GVR: deletion.StatefulSets.WithVersion("v1"), DependsOn: []v1alpha1.NodeID{"pass"}},
+		engine.Node{ID: "db", Target: v1alpha1.TargetHost, GVR: workloads.StatefulSets.GroupResource().WithVersion("v1"), DependsOn: []v1alpha1.NodeID{"pass"}},
 	)), s.stored)
 	secret := annotated(ofNode("pass", dataChild("pass", "gone")), v1alpha1.AnnotationInstance, steppedKey.String())
 	secret.SetLabels(labels.Merge(secret.GetLabels(), labels.Set{

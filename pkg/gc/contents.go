@@ -9,12 +9,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/workload/release"
 )
 
 // What krop has stored of a container's contents may be incomplete. After a restore or a crash, the sweep may not have written their
@@ -54,7 +54,7 @@ func (n *neighbours) dataResourcesIn(container deletion.Child) map[planeResource
 	resources := map[planeResource][]*servedKind{}
 	if container.Target == v1alpha1.TargetHost && namespaceInside(container) != "" {
 		resources[resourceOn(container.Target, volumeClaims, container.Host)] = nil
-		resources[resourceOn(container.Target, release.StatefulSets, container.Host)] = nil
+		resources[resourceOn(container.Target, workloads.StatefulSets, container.Host)] = nil
 	}
 	for _, kind := range n.controller.allKinds() {
 		if container.Target == v1alpha1.TargetConsumer && kind.export != container.Instance.Export {

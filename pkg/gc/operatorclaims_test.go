@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/deletion"
-	"go.opendefense.cloud/krop/pkg/workload/release"
 )
 
 func TestTheClaimsOfAnOperatorsStatefulSetAreOrphans(t *testing.T) {
@@ -17,7 +17,7 @@ func TestTheClaimsOfAnOperatorsStatefulSetAreOrphans(t *testing.T) {
 	server := s.addObject(servers, "default", "shop")
 	server.SetGroupVersionKind(servers.GroupVersion().WithKind("Server"))
 	for _, name := range []string{"own", "owning", "other"} {
-		set := s.addObject(release.StatefulSets, "default", name)
+		set := s.addObject(workloads.StatefulSets, "default", name)
 		set.Object["spec"] = map[string]any{"volumeClaimTemplates": []any{map[string]any{"metadata": map[string]any{"name": "data"}}}}
 		claim, owners := s.addObject(volumeClaims, "default", "data-"+name+"-0"), []metav1.OwnerReference{*metav1.NewControllerRef(server, server.GroupVersionKind())}
 		if name != "other" {

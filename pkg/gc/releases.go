@@ -38,16 +38,9 @@ func (n *neighbours) Installed(ctx context.Context, child deletion.Child, live *
 	return n.controller.releases.Installed(ctx, at, r)
 }
 
-// claimsLeftByRelease are those of its StatefulSets, and all its own. Flux has many reasons to leave one, and
+// withClaimsOfRelease adds all claims of a release to those of its StatefulSets. Flux has many reasons to leave one, and
 // checkClaim forgets those that go.
-func claimsLeftByRelease(ctx context.Context, at plane.Plane, r release.Release) (left []leftClaim, _ error) {
-	statefulSets, err := r.List(ctx, at, release.StatefulSets)
-	if err != nil {
-		return nil, err
-	}
-	if left, err = claimsLeftBySets(ctx, at, statefulSets); err != nil {
-		return nil, err
-	}
+func withClaimsOfRelease(ctx context.Context, at plane.Plane, r release.Release, left []leftClaim) ([]leftClaim, error) {
 	claims, err := r.List(ctx, at, volumes.Resource)
 	for _, claim := range claims {
 		isListed := slices.ContainsFunc(left, func(other leftClaim) bool { return other.GetUID() == claim.GetUID() })

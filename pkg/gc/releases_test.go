@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/deletion"
-	"go.opendefense.cloud/krop/pkg/workload/release"
 )
 
 var helmReleases = schema.GroupVersionResource{Group: "helm.toolkit.fluxcd.io", Version: "v2", Resource: "helmreleases"}
@@ -25,7 +25,7 @@ func leaveClaimOfRelease(t *testing.T) (s *stepped, wiki deletion.Child) {
 		object.SetLabels(map[string]string{"helm.toolkit.fluxcd.io/name": "wiki", "helm.toolkit.fluxcd.io/namespace": "default"})
 		return object
 	}
-	installed(release.StatefulSets, "db").Object["spec"] = map[string]any{"volumeClaimTemplates": []any{map[string]any{"metadata": map[string]any{"name": "data"}}}}
+	installed(workloads.StatefulSets, "db").Object["spec"] = map[string]any{"volumeClaimTemplates": []any{map[string]any{"metadata": map[string]any{"name": "data"}}}}
 	installed(volumeClaims, "uploads")
 	cache := installed(volumeClaims, "cache")
 	s.addObject(volumeClaims, "default", "data-db-0")
@@ -48,11 +48,11 @@ func TestTheClaimsOfAReleaseAreOrphansUntilAnotherTakesThemBack(t *testing.T) {
 		"its StatefulSet has outlived it": {func(*stepped) {}, 2},
 		"it is being deleted":             {func(s *stepped) { s.addObject(helmReleases, "default", "wiki").SetDeletionTimestamp(&later) }, 2},
 		"a new one is being installed": {func(s *stepped) {
-			delete(s.shared.objects, placeOf(release.StatefulSets, s.addObject(release.StatefulSets, "default", "db")))
+			delete(s.shared.objects, placeOf(workloads.StatefulSets, s.addObject(workloads.StatefulSets, "default", "db")))
 			s.addObject(helmReleases, "default", "wiki").SetCreationTimestamp(later)
 		}, 1},
 		"a new one is installed": {func(s *stepped) {
-			s.addObject(release.StatefulSets, "default", "db").SetCreationTimestamp(later)
+			s.addObject(workloads.StatefulSets, "default", "db").SetCreationTimestamp(later)
 			s.addObject(helmReleases, "default", "wiki").SetCreationTimestamp(later)
 		}, 0},
 	} {

@@ -10,22 +10,12 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
 // An apply removes the fields that its manager no longer sets, but Kubernetes puts some back without a word. That is harmless for an
 // address or a port that it could have allocated. It is not for a headless Service, and for the ServiceAccount of Pods.
-
-// podSpecs are where Kubernetes' own kinds have the template of Pods that an update can change.
-var podSpecs = map[schema.GroupKind][]string{
-	{Kind: "ReplicationController"}:      {"spec", "template", "spec"},
-	{Group: "apps", Kind: "DaemonSet"}:   {"spec", "template", "spec"},
-	{Group: "apps", Kind: "Deployment"}:  {"spec", "template", "spec"},
-	{Group: "apps", Kind: "ReplicaSet"}:  {"spec", "template", "spec"},
-	{Group: "apps", Kind: "StatefulSet"}: {"spec", "template", "spec"},
-	{Group: "batch", Kind: "Job"}:        {"spec", "template", "spec"},
-	{Group: "batch", Kind: "CronJob"}:    {"spec", "jobTemplate", "spec", "template", "spec"},
-}
 
 // withNothingRestored returns what to apply so that the dropped fields go. It fails as an API server would if one can't go.
 func withNothingRestored(live, desired *unstructured.Unstructured, options WriteOptions) (*unstructured.Unstructured, error) {
@@ -37,8 +27,8 @@ func withNothingRestored(live, desired *unstructured.Unstructured, options Write
 			return nil, apierrors.NewInvalid(kind, desired.GetName(), field.ErrorList{why})
 		}
 	}
-	pod, hasPods := podSpecs[kind]
-	if !hasPods {
+	pod := workloads.Of(desired).PodSpecPath()
+	if pod == nil {
 		return desired, nil
 	}
 	// Each of these two is filled in from the other.

@@ -12,6 +12,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/concurrent"
 	"go.opendefense.cloud/krop/pkg/message/reasons"
@@ -96,7 +97,7 @@ func (h *host) findings(ctx context.Context, at Reader, child Child) (found []fi
 			continue
 		}
 		for _, f := range pod.findings {
-			if chain.isOutdatedFor(statefulSetKind) { // it may block the rollout that would repair it
+			if chain.isOutdatedFor(workloads.StatefulSet) { // it may block the rollout that would repair it
 				f.suffix = reasons.OfEarlierSpec + " (if that stays, the provider has to delete the Pod " + pod.name + ")"
 			}
 			found = append(found, f)
@@ -109,7 +110,7 @@ func (h *host) findings(ctx context.Context, at Reader, child Child) (found []fi
 }
 
 func (h *host) survey(ctx context.Context, at Reader, child Child) *survey {
-	isShared := child.selector.Empty() && child.kind != podKind
+	isShared := child.selector.Empty() && child.kind != workloads.Pod
 	if known, is := h.surveys.Get(child.namespace); is && isShared {
 		return known.(*survey)
 	}

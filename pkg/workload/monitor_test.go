@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -95,7 +96,7 @@ func TestACauseOutlastsAnOutageButNotTheRightOnPods(t *testing.T) {
 		s.want(firstPause, v1alpha1.ReasonCrashing, 1)
 		s.fail(plane.ErrNotReachable)
 		s.want(time.Hour, v1alpha1.ReasonCrashing, 0)
-		s.fail(apierrors.NewForbidden(podResource.GroupResource(), "", errors.New("no")))
+		s.fail(apierrors.NewForbidden(workloads.Pods.GroupResource(), "", errors.New("no")))
 		s.want(time.Hour, "", 1)
 		s.fail(nil)
 		s.want(maxPause, v1alpha1.ReasonCrashing, 1)

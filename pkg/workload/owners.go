@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -41,13 +42,13 @@ type link struct {
 func linkOf(object *unstructured.Unstructured) link {
 	l := link{kind: object.GroupVersionKind().GroupKind(), uid: object.GetUID(), controller: metav1.GetControllerOf(object)}
 	switch l.kind {
-	case deploymentKind, replicaSetKind:
+	case workloads.Deployment, workloads.ReplicaSet:
 		l.revision = object.GetAnnotations()[deploymentRevision]
-	case jobKind:
+	case workloads.Job:
 		_, hasSucceeded, _ := unstructured.NestedString(object.Object, "status", "completionTime")
-		isRun := l.controller != nil && l.controller.Kind == "CronJob"
+		isRun := l.controller != nil && l.controller.Kind == workloads.CronJob.Kind
 		l.isComplete = hasSucceeded || (isRun && hasFailed(object))
-	case statefulSetKind:
+	case workloads.StatefulSet:
 		l.revision, _, _ = unstructured.NestedString(object.Object, "status", "updateRevision")
 	}
 	return l
@@ -63,7 +64,7 @@ func hasFailed(job *unstructured.Unstructured) bool {
 }
 
 func linkOfPod(pod *corev1.Pod) link {
-	return link{kind: podKind, uid: pod.UID, controller: metav1.GetControllerOf(pod), revision: pod.Labels[appsv1.StatefulSetRevisionLabel]}
+	return link{kind: workloads.Pod, uid: pod.UID, controller: metav1.GetControllerOf(pod), revision: pod.Labels[appsv1.StatefulSetRevisionLabel]}
 }
 
 // chain leads from a Pod to a child.
@@ -71,7 +72,7 @@ type chain []link
 
 // isSuperseded says whether other Pods do the Pod's work, so that its failure explains nothing.
 func (c chain) isSuperseded() bool {
-	return c.isOutdatedFor(deploymentKind) || slices.ContainsFunc(c, func(owner link) bool { return owner.isComplete })
+	return c.isOutdatedFor(workloads.Deployment) || slices.ContainsFunc(c, func(owner link) bool { return owner.isComplete })
 }
 
 // isOutdatedFor says whether an owner of this kind has a newer template than the Pod was made from.
@@ -129,7 +130,7 @@ func (o *owners) ofKind(ctx context.Context, at Reader, kind schema.GroupVersion
 		all[object.GetUID()] = linkOf(object)
 		return nil
 	})
-	isNeeded := kind.GroupKind() == replicaSetKind && !o.selector.Empty()
+	isNeeded := kind.GroupKind() == workloads.ReplicaSet && !o.selector.Empty()
 	if err != nil && (isNeeded || plane.IsTransient(err) || ctx.Err() != nil) {
 		return nil, err
 	}

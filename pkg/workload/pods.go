@@ -7,15 +7,14 @@ import (
 	"fmt"
 	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -28,21 +27,7 @@ const (
 	maxListedBytes = 64 << 20
 )
 
-var (
-	podResource         = corev1.SchemeGroupVersion.WithResource("pods")
-	statefulSetResource = appsv1.SchemeGroupVersion.WithResource("statefulsets")
-
-	podKind         = schema.GroupKind{Kind: "Pod"}
-	deploymentKind  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
-	replicaSetKind  = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
-	statefulSetKind = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
-	jobKind         = schema.GroupKind{Group: "batch", Kind: "Job"}
-	// selectingKinds have a label selector that all their Pods and ReplicaSets match.
-	selectingKinds = []schema.GroupKind{deploymentKind, replicaSetKind, statefulSetKind, jobKind, {Group: "apps", Kind: "DaemonSet"}}
-	otherKinds     = []schema.GroupKind{podKind, {Kind: "ReplicationController"}, {Group: "batch", Kind: "CronJob"}}
-
-	errTooMany = fmt.Errorf("they have more than %d MiB", maxListedBytes>>20)
-)
+var errTooMany = fmt.Errorf("they have more than %d MiB", maxListedBytes>>20)
 
 // Reader reads a host. A plane.Plane is one.
 type Reader interface {
@@ -52,7 +37,7 @@ type Reader interface {
 
 // MayHavePods is true for Pods, Kubernetes' workloads, and custom resources.
 func MayHavePods(kind schema.GroupKind) bool {
-	return slices.Contains(selectingKinds, kind) || slices.Contains(otherKinds, kind) || fate.IsCustom(kind.Group)
+	return workloads.Is(kind) || fate.IsCustom(kind.Group)
 }
 
 // Pods returns the Pods that a child controls in its namespace, the newest first. A Pod is its own. The caller must have checked that
@@ -78,23 +63,6 @@ func Pods(ctx context.Context, at Reader, child *unstructured.Unstructured) ([]*
 		return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
 	})
 	return found, nil
-}
-
-// StatefulSets returns those that a child controls in its namespace, directly or through other objects.
-func StatefulSets(ctx context.Context, at Reader, child *unstructured.Unstructured) (found []*unstructured.Unstructured, err error) {
-	c, hasPods := ChildOf(child)
-	if !hasPods {
-		return nil, nil
-	}
-	owners := ownersAround(c)
-	err = c.scope().each(ctx, at, statefulSetResource, func(object *unstructured.Unstructured) error {
-		chain, err := owners.chain(ctx, at, linkOf(object), c)
-		if chain != nil {
-			found = append(found, object)
-		}
-		return err
-	})
-	return found, err
 }
 
 // IsTooMany says whether a namespace has more objects than krop reads.
@@ -126,16 +94,12 @@ func ChildOf(object *unstructured.Unstructured) (Child, bool) {
 	}, true
 }
 
-// selectorOf ignores the selectors of custom resources, which can mean anything.
 func selectorOf(object *unstructured.Unstructured) labels.Selector {
-	var declared metav1.LabelSelector
-	fields, _, _ := unstructured.NestedMap(object.Object, "spec", "selector")
-	if slices.Contains(selectingKinds, object.GroupVersionKind().GroupKind()) && runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &declared) == nil {
-		if selector, err := metav1.LabelSelectorAsSelector(&declared); err == nil {
-			return selector
-		}
+	selector, err := metav1.LabelSelectorAsSelector(new(workloads.Of(object).Selector()))
+	if err != nil {
+		return labels.Everything()
 	}
-	return labels.Everything()
+	return selector
 }
 
 // eachCandidate visits the Pods that may be the child's.
@@ -147,10 +111,10 @@ func (c Child) eachCandidate(ctx context.Context, at Reader, visit func(*corev1.
 		}
 		return visit(pod)
 	}
-	if c.kind != podKind {
-		return c.scope().each(ctx, at, podResource, decode)
+	if c.kind != workloads.Pod {
+		return c.scope().each(ctx, at, workloads.Pods, decode)
 	}
-	object, err := at.Get(ctx, plane.Object{GVR: podResource, Namespace: c.namespace, Name: c.name})
+	object, err := at.Get(ctx, plane.Object{GVR: workloads.Pods, Namespace: c.namespace, Name: c.name})
 	if err != nil {
 		return fmt.Errorf("reading Pod %s: %w", c.name, err)
 	}

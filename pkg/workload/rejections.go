@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 )
 
 // Only a Deployment says in its status that the host rejects its Pods. A StatefulSet, a DaemonSet and a Job say it in an event.
@@ -23,12 +24,11 @@ func rejection(message string) Cause {
 // mayLackPods is false where the object's own status would show a rejection, or shows that there is none.
 func mayLackPods(object *unstructured.Unstructured) bool {
 	switch object.GroupVersionKind().GroupKind() {
-	case podKind, deploymentKind, replicaSetKind:
+	case workloads.Pod, workloads.Deployment, workloads.ReplicaSet:
 		return false
-	case statefulSetKind:
-		wanted, _, _ := unstructured.NestedInt64(object.Object, "spec", "replicas")
-		created, _, _ := unstructured.NestedInt64(object.Object, "status", "replicas")
-		return created < max(wanted, 1)
+	case workloads.StatefulSet:
+		pods := workloads.Of(object).Counts()
+		return pods.Existing < max(pods.Wanted, 1)
 	default:
 		return true
 	}
@@ -44,7 +44,7 @@ func (s *survey) rejectionsOf(ctx context.Context, at Reader, child Child) ([]fi
 			continue
 		}
 		about := event.InvolvedObject
-		absentPod := link{kind: podKind, controller: &metav1.OwnerReference{APIVersion: about.APIVersion, Kind: about.Kind, UID: about.UID}}
+		absentPod := link{kind: workloads.Pod, controller: &metav1.OwnerReference{APIVersion: about.APIVersion, Kind: about.Kind, UID: about.UID}}
 		chain, err := s.owners.chain(ctx, at, absentPod, child)
 		if err != nil {
 			return nil, err

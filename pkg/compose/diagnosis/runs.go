@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
@@ -24,7 +23,7 @@ type unfinishedRun struct {
 func (d Diagnoser) unfinishedRuns(rows []v1alpha1.ComposedResource) (found []unfinishedRun) {
 	for i := 0; i < len(rows) && len(found) < maxDiagnosed; i++ {
 		row := &rows[i]
-		if row.State != v1alpha1.StateReady || !readiness.IsCronJob(schema.GroupKind{Group: row.Key().Group, Kind: row.Kind}) {
+		if row.State != v1alpha1.StateReady || row.GroupKind() != workloads.CronJob {
 			continue
 		}
 		t := troubledChild{row: row, node: d.Plan.Node(v1alpha1.NodeID(row.ID)), live: d.Observed[row.Key()]}

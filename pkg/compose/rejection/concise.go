@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 )
 
 const (
@@ -29,7 +30,7 @@ func Concise(err error, policy v1alpha1.UpdatePolicy) error {
 		isImmutable := strings.Contains(short, "immutable") || strings.Contains(short, "cannot change") || strings.Contains(short, "may not change")
 		if isImmutable && !strings.Contains(short, "updatePolicy") && !policy.Replaces() {
 			short += " (the blueprint doesn't set updatePolicy: Replace, which would delete the child and create it again"
-			if said.Details.Kind == "Deployment" {
+			if said.Details.Kind == workloads.Deployment.Kind {
 				short += "; with another name, the old one serves until the new one has Pods"
 			}
 			short += ")"

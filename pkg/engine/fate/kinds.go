@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 )
 
 // This file is about Kubernetes' and kcp's own kinds. Those of other projects are in pkg/engine/knownkinds.
@@ -20,7 +21,7 @@ var (
 // Workspaces are kcp's. Their contents are in other logical clusters, and so are not among those of Contains.
 var Workspaces = schema.GroupResource{Group: "tenancy.kcp.io", Resource: "workspaces"}
 
-var volumes = []schema.GroupResource{{Resource: "persistentvolumeclaims"}, {Resource: "persistentvolumes"}, {Group: "apps", Resource: "statefulsets"}}
+var volumes = []schema.GroupResource{{Resource: "persistentvolumeclaims"}, {Resource: "persistentvolumes"}, workloads.StatefulSets.GroupResource()}
 
 // builtInGroups are those of kube-apiserver that end in .k8s.io. Custom resources may end so too, as volume snapshots do.
 var builtInGroups = sets.New(

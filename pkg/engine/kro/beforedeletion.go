@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
@@ -46,7 +46,7 @@ func hasEmptyAxis(ev *evaluation, n *node) (isEmpty bool) {
 const notBeforeDeletion = "resource %q has beforeDeletion, and so does not exist until the instance is deleted: nothing can read it or wait for it"
 
 func (r *resource) isJob() bool {
-	return r.gvk().GroupKind() == schema.GroupKind{Group: "batch", Kind: "Job"}
+	return r.gvk().GroupKind() == workloads.Job
 }
 
 // timeout is zero without beforeDeletion.

@@ -14,6 +14,7 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -153,7 +154,7 @@ func (x *checker) alwaysSetsReplicas(n *node) bool {
 func (r *resource) scales(other *resource) bool {
 	target, _, _ := unstructured.NestedStringMap(r.object, "spec", "scaleTargetRef")
 	name, _, _ := unstructured.NestedString(other.object, "metadata", "name")
-	kind := schema.FromAPIVersionAndKind(cmp.Or(target["apiVersion"], "apps/v1"), cmp.Or(target["kind"], "Deployment"))
+	kind := schema.FromAPIVersionAndKind(cmp.Or(target["apiVersion"], "apps/v1"), cmp.Or(target["kind"], workloads.Deployment.Kind))
 	return target["name"] != "" && r.Target == other.Target && other.ExternalRef == nil && kind.GroupKind() == other.gvk().GroupKind() &&
 		(target["name"] == name || strings.Contains(target["name"], "${"+other.ID+".metadata.name}"))
 }

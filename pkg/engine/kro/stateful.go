@@ -7,6 +7,7 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
@@ -44,7 +45,7 @@ func (c *compilation) leftClaims() (warnings []engine.Warning) {
 	for _, r := range c.resources {
 		claims, _, _ := unstructured.NestedFieldNoCopy(r.object, "spec", "volumeClaimTemplates")
 		_, isSet, computed := unstructured.NestedFieldNoCopy(r.object, "spec", policy, "whenDeleted")
-		if r.gvk().GroupKind().String() == "StatefulSet.apps" && claims != nil && !isSet && computed == nil {
+		if r.gvk().GroupKind() == workloads.StatefulSet && claims != nil && !isSet && computed == nil {
 			warnings = append(warnings, engine.Warning{Field: r.body().Child("spec", policy).String(), Message: c.about(r, "",
 				"its volume claims outlive the instance, and become orphans: set whenDeleted to Delete, or to Retain if you want that")})
 		}

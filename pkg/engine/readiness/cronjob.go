@@ -4,7 +4,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 )
 
 // LastRun is what a CronJob says about the run that it has last begun. It does not decide readiness: one failed backup would stop
@@ -21,14 +22,9 @@ type LastRun struct {
 // HasFailed is false after a change, which may be the correction.
 func (r LastRun) HasFailed() bool { return !r.Began.IsZero() && r.Job == "" && !r.IsOfEarlierSpec }
 
-// IsCronJob says whether an object can have a LastRun.
-func IsCronJob(kind schema.GroupKind) bool {
-	return kind == schema.GroupKind{Group: "batch", Kind: "CronJob"}
-}
-
 // LastRunOf is zero for other kinds.
 func LastRunOf(object *unstructured.Unstructured) LastRun {
-	if !IsCronJob(object.GroupVersionKind().GroupKind()) {
+	if workloads.Of(object).Kind != workloads.CronJob {
 		return LastRun{}
 	}
 	began := timeIn(object, "lastScheduleTime")

@@ -1,11 +1,15 @@
 package readiness
 
+import (
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
+)
+
 // HasFinished says of a child that runs once whether it has ended, if it is a Job or a Pod. Any other has finished when it has failed,
 // or when neither its status nor readyWhen says that it is not ready.
 func HasFinished(input Input) bool {
 	object := input.Object
 	kind := object.GroupVersionKind().GroupKind()
-	if kind == pods {
+	if kind == workloads.Pod {
 		phase := phaseOf(object)
 		return phase == "Succeeded" || phase == "Failed"
 	}
@@ -23,5 +27,5 @@ func HasFinished(input Input) bool {
 	if !report.CountsAsReady() {
 		return report.Level == Failed
 	}
-	return input.ReadyWhen != SaysNotReady || kind == jobs
+	return input.ReadyWhen != SaysNotReady || kind == workloads.Job
 }

@@ -8,21 +8,17 @@ import (
 	kstatus "github.com/fluxcd/cli-utils/pkg/kstatus/status"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 )
 
-var (
-	pods         = schema.GroupKind{Kind: "Pod"}
-	jobs         = schema.GroupKind{Group: "batch", Kind: "Job"}
-	volumeClaims = schema.GroupKind{Kind: "PersistentVolumeClaim"}
-	deployments  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
-	statefulSets = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
-)
+var volumeClaims = schema.GroupKind{Kind: "PersistentVolumeClaim"}
 
 // byKstatus corrects kstatus in four cases. It decides by the clock whether a Pod can be scheduled, and it takes a failed Pod,
 // a running Job and any StatefulSet with the strategy OnDelete for ready.
 func (s *childStatus) byKstatus() Report {
 	kind := s.object.GroupVersionKind().GroupKind()
-	if kind == pods {
+	if kind == workloads.Pod {
 		switch phaseOf(s.object) {
 		case "Pending":
 			return Report{Summary: "Pod is pending"}
@@ -31,19 +27,20 @@ func (s *childStatus) byKstatus() Report {
 		}
 	}
 	result := s.computeKstatus()
+	pods := workloads.Of(s.object).Counts()
 	switch {
 	case result == nil:
 		return Report{Level: Unchecked}
 	case result.Status == kstatus.InProgressStatus && kind == volumeClaims && phaseOf(s.object) == "Pending":
 		return Report{Summary: "it has no volume; some storage classes only provide one when a Pod uses the claim"}
-	case kind == deployments && hasExtraPods(result):
+	case kind == workloads.Deployment && hasExtraPods(result):
 		return Report{Summary: "earlier Pods are not replaced yet"} // kstatus says that they terminate, also while the new ones start
 	case result.Status != kstatus.CurrentStatus:
 		return s.reportOf(result)
-	case kind == jobs && s.conditions.find("Complete=True") == nil:
+	case kind == workloads.Job && s.conditions.find("Complete=True") == nil:
 		return Report{Summary: "Job is running"}
-	case kind == statefulSets && counter(s.object, "readyReplicas") < replicasOf(s.object):
-		return Report{Summary: fmt.Sprintf("Ready: %d/%d", counter(s.object, "readyReplicas"), replicasOf(s.object))}
+	case kind == workloads.StatefulSet && pods.Ready < pods.Wanted:
+		return Report{Summary: fmt.Sprintf("Ready: %d/%d", pods.Ready, pods.Wanted)}
 	case kstatus.GetLegacyConditionsFn(s.object) == nil && s.conditions.find("Ready=True") == nil:
 		return Report{Level: Unchecked}
 	default:

@@ -28,7 +28,7 @@ func statusOf(object *unstructured.Unstructured, known *knownkinds.Row) *childSt
 		s.rules, s.hasRules = *known.Readiness, true
 	}
 	s.conditions = conditionsOf(object, s.rules.ConditionsIn)
-	s.observed = counter(object, "observedGeneration") // -1 is a common default
+	s.observed, _, _ = unstructured.NestedInt64(object.Object, "status", "observedGeneration") // -1 is a common default
 	if highest := s.conditions.generation(); highest > 0 {
 		s.observed = max(s.observed, highest)
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 )
 
 func TestAWorkloadRollsOutUntilOnlyAPersonCanContinue(t *testing.T) {
@@ -29,7 +31,7 @@ func TestAWorkloadRollsOutUntilOnlyAPersonCanContinue(t *testing.T) {
 		{"ReplicaSet", "status: {availableReplicas: 1}", false},
 		{"ControllerRevision", "", false},
 	} {
-		if got := IsRollingOut(objectOf(t, "apps/v1 "+c.kind, c.fields)); got != c.want {
+		if got := workloads.IsRollingOut(objectOf(t, "apps/v1 "+c.kind, c.fields)); got != c.want {
 			t.Errorf("%s with %s: got %t", c.kind, c.fields, got)
 		}
 	}
@@ -38,8 +40,8 @@ func TestAWorkloadRollsOutUntilOnlyAPersonCanContinue(t *testing.T) {
 func TestOnlyKubernetesOwnKindsAreWorkloads(t *testing.T) {
 	for kind, want := range map[string]bool{"v1 Pod": true, "batch/v1 Job": true, "v1 Service": false, "example.org/v1 Deployment": false} {
 		object := objectOf(t, kind, "")
-		if got := IsWorkload(object.GroupVersionKind().GroupKind()); got != want || IsRollingOut(object) {
-			t.Errorf("%s: is a workload: %t, rolls out: %t", kind, got, IsRollingOut(object))
+		if got := workloads.Is(object.GroupVersionKind().GroupKind()); got != want || workloads.IsRollingOut(object) {
+			t.Errorf("%s: is a workload: %t, rolls out: %t", kind, got, workloads.IsRollingOut(object))
 		}
 	}
 }

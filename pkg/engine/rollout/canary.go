@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
-	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // maxCanaries bounds the extra steps for a workload that no instance has any more with the new revision.
@@ -52,5 +52,5 @@ func workloadsLeftOutBy(instances []Instance) sets.Set[string] {
 // isWorkload is also true for a custom resource.
 func isWorkload(row v1alpha1.ComposedResource) bool {
 	kind := schema.FromAPIVersionAndKind(row.APIVersion, row.Kind).GroupKind()
-	return readiness.IsWorkload(kind) || fate.IsCustom(kind.Group)
+	return workloads.Is(kind) || fate.IsCustom(kind.Group)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 )
 
 // This file says whether a step has failed, and what it waits for.
@@ -136,7 +137,9 @@ func waitingToStayReady(next *v1alpha1.RolloutStatus, reached []Instance) string
 }
 
 func isStatefulSet(composition v1alpha1.Composition, id string) bool {
-	return slices.ContainsFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool { return row.ID == id && row.Kind == "StatefulSet" })
+	return slices.ContainsFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool {
+		return row.ID == id && row.Kind == workloads.StatefulSet.Kind
+	})
 }
 
 // reasonOf says what is wrong with an instance that is broken or keeps relapsing.

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
@@ -111,8 +112,8 @@ func (c Change) isJudgedAlike() bool {
 		}
 	}
 	isAlike := func(judge func(*unstructured.Unstructured) bool) bool { return judge(c.Before) == judge(c.After) }
-	changesSelectors := readiness.IsWorkload(kind.GroupKind()) && !isAlike(readiness.HasMostlyNewPods)
-	return isAlike(readiness.IsRollingOut) && isAlike(readiness.IsReplacingPods) && !changesSelectors
+	changesSelectors := workloads.Is(kind.GroupKind()) && !isAlike(workloads.HasMostlyNewPods)
+	return isAlike(workloads.IsRollingOut) && isAlike(workloads.IsReplacingPods) && !changesSelectors
 }
 
 func (c Change) changesConditions() bool {

@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/deletion"
 )
 
@@ -63,7 +64,7 @@ func (x *indexes) set(id ID, spec v1alpha1.OrphanSpec, present bool) {
 		x.reports.set(consumer, id, present)
 	}
 	if isClaim {
-		x.byStatefulSet.set(v1alpha1.ObjectKey{Target: child.Target, GroupResource: deletion.StatefulSets, Namespace: child.Namespace, Name: spec.Child.StatefulSet}, id, present)
+		x.byStatefulSet.set(v1alpha1.ObjectKey{Target: child.Target, GroupResource: workloads.StatefulSets.GroupResource(), Namespace: child.Namespace, Name: spec.Child.StatefulSet}, id, present)
 	}
 	if isClaim && spec.Child.Release != nil {
 		x.byStatefulSet.set(LeftBy(spec), id, present)
@@ -79,7 +80,7 @@ func LeftBy(claim v1alpha1.OrphanSpec) v1alpha1.ObjectKey {
 	if r := c.Release; r != nil {
 		return v1alpha1.ComposedResource{Target: c.Target, APIVersion: r.APIVersion, Resource: r.Resource, Namespace: r.Namespace, Name: r.Name}.Key()
 	}
-	return v1alpha1.ObjectKey{Target: c.Target, GroupResource: deletion.StatefulSets, Namespace: c.Namespace, Name: c.StatefulSet}
+	return v1alpha1.ObjectKey{Target: c.Target, GroupResource: workloads.StatefulSets.GroupResource(), Namespace: c.Namespace, Name: c.StatefulSet}
 }
 
 func childOf(spec v1alpha1.OrphanSpec) deletion.Child {

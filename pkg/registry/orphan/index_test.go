@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/deletion"
 )
 
@@ -38,7 +39,7 @@ func TestAQuestionFindsOnlyTheRecordsThatItIsAbout(t *testing.T) {
 		{v1alpha1.TargetProvider, v1alpha1.CauseRevisionChanged, answers{inNamespace: 1}},
 	} {
 		record(ours, "shop", step.target, step.cause)
-		statefulSet := v1alpha1.ObjectKey{Target: v1alpha1.TargetProvider, GroupResource: deletion.StatefulSets, Namespace: "shop", Name: "db"}
+		statefulSet := v1alpha1.ObjectKey{Target: v1alpha1.TargetProvider, GroupResource: workloads.StatefulSets.GroupResource(), Namespace: "shop", Name: "db"}
 		got := answers{unlisted: len(ledger.Unlisted(ours, "shop")), reports: len(ledger.Reports(ours, "shop")), claims: len(ledger.ClaimsOf(statefulSet))}
 		namespace := deletion.Place{Workspace: ours.Cluster, GroupResource: schema.GroupResource{Resource: "namespaces"}, Name: "shop"}
 		ledger.AnyIn(namespace, func(v1alpha1.OrphanSpec) bool { got.inNamespace++; return false })

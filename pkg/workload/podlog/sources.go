@@ -99,17 +99,12 @@ func (t *tail) podsOf(ctx context.Context, children []v1alpha1.ComposedResource)
 
 // controlledBy returns the Pods of a child, or those of its workloads if it is a release.
 func (t *tail) controlledBy(ctx context.Context, row v1alpha1.ComposedResource, child *unstructured.Unstructured) (pods []*corev1.Pod, _ error) {
-	r, isRelease := release.Of(t.Key, row.Key(), child)
-	if !isRelease {
+	if _, isRelease := release.Of(t.Key, row.Key(), child); !isRelease { // an operator may control Pods without a workload
 		return workload.Pods(ctx, t.host, child)
 	}
-	var workloads []*unstructured.Unstructured
-	for _, resource := range release.Workloads {
-		found, err := r.List(ctx, t.host, resource)
-		if err != nil {
-			return nil, err
-		}
-		workloads = append(workloads, found...)
+	workloads, err := workload.Behind(ctx, t.host, t.Key, workload.Live{Key: row.Key(), Object: child}, release.Workloads...)
+	if err != nil {
+		return nil, err
 	}
 	workloads = healthyLast(workloads, func(each *unstructured.Unstructured) bool {
 		return readiness.Of(readiness.Input{Object: each}).CountsAsReady()

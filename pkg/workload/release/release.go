@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -23,14 +23,8 @@ import (
 // maxObjects bounds the objects of one kind and one release.
 const maxObjects = 200
 
-var (
-	// StatefulSets is the one of Workloads that leaves volume claims.
-	StatefulSets = appsv1.SchemeGroupVersion.WithResource("statefulsets")
-	// Workloads are the resources that count for the readiness of a release.
-	Workloads = []schema.GroupVersionResource{
-		appsv1.SchemeGroupVersion.WithResource("daemonsets"), appsv1.SchemeGroupVersion.WithResource("deployments"), StatefulSets,
-	}
-)
+// Workloads are the resources that count for the readiness of a release.
+var Workloads = []schema.GroupVersionResource{workloads.DaemonSets, workloads.Deployments, workloads.StatefulSets}
 
 // The texts of these errors are for consumers.
 var (

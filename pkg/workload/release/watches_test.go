@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/workload/release"
 )
@@ -70,7 +71,7 @@ func (f hostFeed) List(_ context.Context, visit func(*unstructured.Unstructured)
 	defer f.mutex.Unlock()
 	f.requests++
 	for _, object := range f.objects {
-		if f.id.Resource == release.StatefulSets && slices.Contains([]string{"", object.GetNamespace()}, f.id.Namespace) {
+		if f.id.Resource == workloads.StatefulSets && slices.Contains([]string{"", object.GetNamespace()}, f.id.Namespace) {
 			visit(object.DeepCopy())
 		}
 	}
@@ -80,7 +81,7 @@ func (f hostFeed) List(_ context.Context, visit func(*unstructured.Unstructured)
 func (f hostFeed) Watch(context.Context, string, time.Duration) (plane.FeedStream, error) {
 	s := stream{}
 	s.open, s.close = context.WithCancel(context.Background())
-	if f.id.Resource == release.StatefulSets {
+	if f.id.Resource == workloads.StatefulSets {
 		s.events = f.events
 	}
 	return s, nil

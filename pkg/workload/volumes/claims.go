@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -36,7 +37,7 @@ type Claim struct {
 
 // labelled lists the claims that the StatefulSet has made, also for replicas that it had earlier.
 func (s Set) labelled(ctx context.Context, at plane.Plane) (claims []Claim, _ error) {
-	selector, _, _ := unstructured.NestedStringMap(s.object.Object, "spec", "selector", "matchLabels")
+	selector := workloads.Of(s.object).Selector().MatchLabels
 	listed, err := at.List(ctx, Resource, s.object.GetNamespace(), plane.ListOptions{Labels: labels.SelectorFromSet(selector), Limit: maxClaims})
 	for _, object := range listed {
 		for template := range s.sizes {

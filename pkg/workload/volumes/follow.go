@@ -14,7 +14,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -35,8 +35,9 @@ const (
 
 // Holder is a child whose data may be in claims: a StatefulSet, a release or an operator's object.
 type Holder struct {
-	Key  v1alpha1.ObjectKey
-	Live *unstructured.Unstructured
+	Instance v1alpha1.InstanceKey
+	Key      v1alpha1.ObjectKey
+	Live     *unstructured.Unstructured
 	// Installed is nil unless it is a release.
 	Installed *readiness.Installed
 	// Known are the claims in its row.
@@ -60,7 +61,7 @@ func (h Holder) installedSets() (sets []*unstructured.Unstructured) {
 		return nil
 	}
 	for _, installed := range h.Installed.Workloads {
-		if installed.GetKind() == "StatefulSet" && len(sets) < maxFollowed {
+		if workloads.Of(installed).Kind == workloads.StatefulSet && len(sets) < maxFollowed {
 			sets = append(sets, installed)
 		}
 	}
@@ -97,16 +98,15 @@ func (f *Follower) Follow(ctx context.Context, at plane.Plane, h Holder) (claims
 // sets are the holder's StatefulSets with claims. There are none if the known claims need no second look.
 func (h Holder) sets(ctx context.Context, at plane.Plane, isUnsearched bool) (sets []Set, err error) {
 	var objects []*unstructured.Unstructured
+	isSet := h.Key.GroupResource == workloads.StatefulSets.GroupResource()
 	switch {
-	case h.Key.GroupResource == deletion.StatefulSets:
-		objects = append(objects, h.Live)
-	case h.Installed != nil:
+	case h.Installed != nil: // a watch has found them
 		objects, err = readWhole(ctx, at, h.installedSets())
-	case isUnsearched || h.MayHaveNewSets || !areUnchanged(ctx, at, h.Known): // this lists all StatefulSets of the namespace
-		objects, err = workload.StatefulSets(ctx, at, h.Live)
+	case isSet || isUnsearched || h.MayHaveNewSets || !areUnchanged(ctx, at, h.Known): // for an operator, this lists all of the namespace
+		objects, err = workload.Behind(ctx, at, h.Instance, workload.Live{Key: h.Key, Object: h.Live}, workloads.StatefulSets)
 	}
 	for _, object := range objects {
-		if set, hasClaims := Of(v1alpha1.ObjectKey{Target: h.Key.Target, GroupResource: deletion.StatefulSets}, object); hasClaims {
+		if set, hasClaims := Of(v1alpha1.ObjectKey{Target: h.Key.Target, GroupResource: workloads.StatefulSets.GroupResource()}, object); hasClaims {
 			sets = append(sets, set)
 		}
 	}
@@ -116,7 +116,7 @@ func (h Holder) sets(ctx context.Context, at plane.Plane, isUnsearched bool) (se
 // readWhole is for the StatefulSets of a release, whose templates are not kept in memory.
 func readWhole(ctx context.Context, at plane.Plane, sets []*unstructured.Unstructured) (whole []*unstructured.Unstructured, _ error) {
 	for _, set := range sets {
-		object, err := at.Get(ctx, plane.Object{GVR: release.StatefulSets, Namespace: set.GetNamespace(), Name: set.GetName()})
+		object, err := at.Get(ctx, plane.Object{GVR: workloads.StatefulSets, Namespace: set.GetNamespace(), Name: set.GetName()})
 		switch {
 		case err == nil && object.GetUID() == set.GetUID():
 			whole = append(whole, object)

@@ -3,6 +3,8 @@ package volumes
 import (
 	"fmt"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -10,7 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // Set is what a StatefulSet says about its claims.
@@ -22,26 +25,16 @@ type Set struct {
 
 // Of is false unless a child is a StatefulSet with claim templates, on a plane that runs it. The object may be planned, live or nil.
 func Of(key v1alpha1.ObjectKey, object *unstructured.Unstructured) (Set, bool) {
-	if object == nil || key.GroupResource != deletion.StatefulSets || key.Target != v1alpha1.TargetHost {
+	if object == nil || key.GroupResource != workloads.StatefulSets.GroupResource() || key.Target != v1alpha1.TargetHost {
 		return Set{}, false
 	}
 	s := Set{object: object, sizes: map[string]resource.Quantity{}}
-	for _, template := range templatesOf(object) {
-		s.sizes[template.GetName()] = sizeOf(template)
-	}
-	return s, len(s.sizes) > 0
-}
-
-// templatesOf shares its values with the object.
-func templatesOf(object *unstructured.Unstructured) (templates []*unstructured.Unstructured) {
-	value, _, _ := unstructured.NestedFieldNoCopy(object.Object, "spec", "volumeClaimTemplates")
-	list, _ := value.([]any)
-	for _, element := range list {
-		if fields, isObject := element.(map[string]any); isObject {
-			templates = append(templates, &unstructured.Unstructured{Object: fields})
+	for _, template := range workloads.Of(object).ClaimTemplates() {
+		if template.Object != nil {
+			s.sizes[template.GetName()] = sizeOf(template)
 		}
 	}
-	return templates
+	return s, len(s.sizes) > 0
 }
 
 // requestField is the same in a claim and in its template.
@@ -60,23 +53,22 @@ func sizeOf(template *unstructured.Unstructured) resource.Quantity {
 	return size
 }
 
-// WithLiveSizes is a planned child as krop applies it. Kubernetes lets no size in a claim template change, and a new StatefulSet would
-// lose what others have set, such as its replicas. A size that is not valid stays, for the API server to reject.
-func WithLiveSizes(key v1alpha1.ObjectKey, planned, live *unstructured.Unstructured) *unstructured.Unstructured {
+// HeldSizes are the sizes that a planned child would change in its claim templates. Kubernetes lets none change, and a new StatefulSet
+// would lose what others have set, such as its replicas. A size that is not valid is not held, so that the API server rejects it.
+func HeldSizes(key v1alpha1.ObjectKey, planned, live *unstructured.Unstructured) (held engine.HeldFields) {
 	wanted, hasClaims := Of(key, planned)
-	present, _ := Of(key, live)
-	isResized := wanted.Exceeds(present) || present.Exceeds(wanted)
-	if !hasClaims || !isResized {
-		return planned
+	present, exists := Of(key, live)
+	if !hasClaims || !exists {
+		return nil
 	}
-	out := planned.DeepCopy()
-	for _, template := range templatesOf(out) {
-		size, liveSize := wanted.sizes[template.GetName()], present.sizes[template.GetName()]
-		if !size.IsZero() && !liveSize.IsZero() {
-			_ = unstructured.SetNestedField(template.Object, liveSize.String(), requestField...) // sizeOf has found the field
+	liveTemplates := workloads.Of(live).ClaimTemplates()
+	for i, template := range workloads.Of(planned).ClaimTemplates() {
+		isInPlace := i < len(liveTemplates) && liveTemplates[i].GetName() == template.GetName()
+		if isInPlace && wanted.compare(template.GetName(), present) != 0 {
+			held = append(held, engine.HeldField{Path: slices.Concat(workloads.ClaimTemplatesPath, []string{strconv.Itoa(i)}, requestField)})
 		}
 	}
-	return out
+	return held
 }
 
 // Exceeds says whether one of the templates that both have is larger in this one.
@@ -101,10 +93,7 @@ func (s Set) compare(template string, other Set) int {
 // ordinals are those of the replicas that are to run.
 func (s Set) ordinals() (first, end int64) {
 	first, _, _ = unstructured.NestedInt64(s.object.Object, "spec", "ordinals", "start")
-	replicas, isSet, _ := unstructured.NestedInt64(s.object.Object, "spec", "replicas")
-	if !isSet {
-		replicas = 1
-	}
+	replicas, _ := workloads.Of(s.object).Replicas()
 	return first, first + replicas
 }
 

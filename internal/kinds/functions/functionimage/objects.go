@@ -15,13 +15,14 @@ import (
 
 	"go.opendefense.cloud/krop/internal/kinds/functions/functionspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 )
 
 var (
 	secrets         = kind{resource: corev1.SchemeGroupVersion.WithResource("secrets"), name: "Secret"}
 	pullSecrets     = kind{resource: secrets.resource, name: secrets.name, suffix: "-pull"}
 	services        = kind{resource: corev1.SchemeGroupVersion.WithResource("services"), name: "Service"}
-	deployments     = kind{resource: appsv1.SchemeGroupVersion.WithResource("deployments"), name: "Deployment"}
+	deployments     = kind{resource: workloads.Deployments, name: workloads.Deployment.Kind}
 	networkPolicies = kind{resource: networkingv1.SchemeGroupVersion.WithResource("networkpolicies"), name: "NetworkPolicy"}
 	pods            = corev1.SchemeGroupVersion.WithResource("pods")
 )

@@ -10,6 +10,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apis/wire"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/compose/reservation"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -170,7 +171,7 @@ func (a *attempt) stepsOf(ctx context.Context, c child) ([]wire.MoveStep, error)
 			return nil, rejected(fmt.Sprintf("%s exists on %s with other generated values: delete it there", c, engine.DescribeHost(a.to)))
 		}
 	case !c.holdsData():
-	case c.row.Key().GroupResource == deletion.StatefulSets && c.old != nil:
+	case c.row.Key().GroupResource == workloads.StatefulSets.GroupResource() && c.old != nil:
 		step.Arrival = wire.ArrivalUnchecked
 		return a.withClaims(ctx, step, c.old)
 	default:

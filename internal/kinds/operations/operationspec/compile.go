@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
@@ -26,7 +27,7 @@ var specPath = field.NewPath("spec")
 
 // The kinds that runs treat specially.
 var (
-	JobKind    = batchv1.SchemeGroupVersion.WithKind("Job")
+	JobKind    = batchv1.SchemeGroupVersion.WithKind(workloads.Job.Kind)
 	PodKind    = corev1.SchemeGroupVersion.WithKind("Pod")
 	SecretKind = corev1.SchemeGroupVersion.WithKind("Secret")
 )

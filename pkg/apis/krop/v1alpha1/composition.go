@@ -1,6 +1,9 @@
 package v1alpha1
 
-import "k8s.io/apimachinery/pkg/types"
+import (
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+)
 
 // State is what is known of one child of an instance.
 //
@@ -217,4 +220,9 @@ type InstalledWorkload struct {
 
 	// state is Ready, Applied or Unhealthy, as it would be for a child.
 	State State `json:"state" description:"Ready, Applied or Unhealthy."`
+}
+
+// GroupKind is that of the row's child.
+func (r ComposedResource) GroupKind() schema.GroupKind {
+	return schema.GroupKind{Group: r.Key().Group, Kind: r.Kind}
 }
