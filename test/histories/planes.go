@@ -122,7 +122,7 @@ func (p memoryPlane) Create(_ context.Context, gvr schema.GroupVersionResource, 
 		return nil, apierrors.NewAlreadyExists(gvr.GroupResource(), at.name)
 	}
 	object.SetUID(p.world.memory.nextUID(at))
-	object.SetCreationTimestamp(metav1.NewTime(p.world.offer.storageSince))
+	object.SetCreationTimestamp(metav1.NewTime(p.world.now()))
 	object.SetGeneration(1)
 	p.world.setFirstStatus(at, object)
 	if !options.DryRun {

@@ -134,6 +134,7 @@ var longerHistories = []string{
 	"restore-oldest,apply@4+,slip", "delete,rename-allowed,lose-step,apply,restore-unlisted", "remove-allowed,end-namespace,apply@4+,upgrade",
 	"protect@1+,end-namespace", "retain@1+,end-namespace", "lose-storage@2+,backup,retain,restore-unread,drop",
 	"end-namespace,retain@1+,unready,restore-unlisted,end-namespace", "pause,drop,add,unlist",
+	"delete-unread,apply,backup,rename-allowed,restore", "rename-allowed@3+,restore-unlisted,delete-unlisted@6+,apply",
 }
 
 func (s *search) checkLonger(t *testing.T) {

@@ -122,3 +122,14 @@ func (s store) Delete(ctx context.Context, name string, out runtime.Object, only
 	s.memory.put(deleted, s.key(name), nil)
 	return nil
 }
+
+// now is the time of a new object on a plane. It is not before that of any stored instance.
+func (w *world) now() time.Time {
+	now := w.offer.storageSince
+	for _, at := range w.memory.keys(inStore, "") {
+		if instance := w.memory.entry(at).object; instance != nil && instance.GetCreationTimestamp().After(now) {
+			now = instance.GetCreationTimestamp().Time
+		}
+	}
+	return now
+}

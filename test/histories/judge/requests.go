@@ -103,6 +103,9 @@ func (j *Judge) noteRequest(step Step) {
 		if then := j.atBackup[uid]; step.UsesBackup && then.deleted && a.stray { // the deletion goes on
 			a.deleted, a.saving, a.saved = true, then.saving, then.saved
 		}
+		if _, stays := step.After.Data[uid]; !stays && data.Orphan && j.unfinished && j.asked[uid].deleted {
+			a.deleted = true // a crash has delayed the end of that deletion, and a new instance does not take the orphan
+		}
 		j.asked[uid] = a
 	}
 }
