@@ -1,8 +1,8 @@
 - name: daytwo-size-replaces
   breaks: 'docs/providers/day-two.md: the StatefulSet is not replaced for a size'
   file: pkg/workload/volumes/set.go
-  replace: 'if !hasClaims || !isResized {'
-  with: 'if !hasClaims || !isResized || true {'
+  replace: 'if !hasClaims || !exists {'
+  with: 'if !hasClaims || !exists || true {'
   package: pkg/compose
   test: TestALargerSizeGrowsTheClaimsAndKeepsTheStatefulSet
 
@@ -16,7 +16,7 @@
 
 - name: daytwo-serving-config-goes
   breaks: 'docs/providers/day-two.md: krop keeps the oldest generation'
-  file: pkg/engine/renamedinputs.go
+  file: pkg/engine/oldpods.go
   replace: 'old[len(old)-1])'
   with: 'old[laterGenerations])'
   package: pkg/compose

@@ -134,6 +134,7 @@ func once(ctx context.Context, config Config, kinds []kcp.OwnKind) (*Report, err
 	l.checkRevisions()
 	l.report.WideSelectors = wideSelectorsIn(l.blueprints, l.instances)
 	l.report.BorrowedChildren = borrowedIn(l.instances)
+	l.report.Unfit = unfitIn(l.instances)
 	l.checkPackages()
 	l.checkExports()
 	if err := errors.Join(each(ctx, kinds, l.checkOwnKind), l.checkServed(ctx), l.checkInstances(ctx)); err != nil {

@@ -111,6 +111,8 @@ type Report struct {
 	ClosedNamespaces []closedNamespace `json:"closedNamespaces,omitempty"`
 	// BorrowedChildren are no differences: their instances keep them.
 	BorrowedChildren []borrowedChild `json:"borrowed,omitempty"`
+	// Unfit are no differences: their users have to act.
+	Unfit []unfitInstance `json:"stopBeingReady,omitempty"`
 }
 
 // drop removes the differences of one object.
@@ -178,6 +180,9 @@ func (r *Report) String() string {
 	}
 	for _, child := range r.BorrowedChildren {
 		fmt.Fprintln(&out, quote.Printable(child.String()))
+	}
+	for _, unfit := range r.Unfit {
+		fmt.Fprintln(&out, quote.Printable(unfit.String()))
 	}
 	for _, u := range r.NotChecked {
 		fmt.Fprintf(&out, "not checked: %s: %s\n", u.What, u.Reason)

@@ -10,6 +10,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/manifest"
 	"go.opendefense.cloud/krop/internal/manifest/builtin"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // document is one object of a file.
@@ -19,6 +20,8 @@ type document struct {
 	isSchema bool
 	// fromKro says that it was written as a blueprint of kro. Its object is krop's.
 	fromKro bool
+	// leftOut are its parts that krop's lacks.
+	leftOut []engine.Warning
 }
 
 // inputs are the files of a command that needs no server.
@@ -63,7 +66,7 @@ func readAll(names []string, stdin io.Reader) (_ []*document, warnings []string,
 	read, warnings, err := manifest.Read(names, stdin)
 	documents := make([]*document, 0, len(read))
 	for _, d := range read {
-		documents = append(documents, &document{Document: d, fromKro: convertFromKro(d.Object)})
+		documents = append(documents, translated(d))
 	}
 	return documents, warnings, err
 }

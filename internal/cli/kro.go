@@ -9,9 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/manifest"
 	"go.opendefense.cloud/krop/internal/manifest/builtin"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/kro"
 )
 
 const kroVersion = "kro.run/v1alpha1"
@@ -37,6 +39,15 @@ func convertFromKro(object *unstructured.Unstructured) bool {
 	}
 	unstructured.RemoveNestedField(object.Object, "metadata", "annotations", corev1.LastAppliedConfigAnnotation)
 	return true
+}
+
+// translated is the document of a file. The warnings are for a blueprint of kro.
+func translated(read *manifest.Document) *document {
+	d := &document{Document: read, fromKro: convertFromKro(read.Object)}
+	if spec, isObject := read.Object.Object["spec"].(map[string]any); d.fromKro && isObject {
+		d.leftOut = kro.Translate(spec)
+	}
+	return d
 }
 
 // usedKind is the kind of one of a blueprint's resources.
@@ -77,6 +88,9 @@ func (b *blueprint) unservedKinds() (warnings []problem) {
 // decisions are what is left to do after a blueprint was converted. A kind that no file defines is no error here.
 func (in *inputs) decisions(b *blueprint) []problem {
 	found := in.problemsOf(b)
+	for _, part := range b.leftOut {
+		found = append(found, b.warning(part.Field, part.Message))
+	}
 	for _, used := range b.usedKinds() {
 		if _, err := in.kinds.Resolve(used.target, used.gvk); err != nil {
 			found = slices.DeleteFunc(found, func(p problem) bool { return p.Field == used.field })

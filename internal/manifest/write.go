@@ -26,7 +26,7 @@ func Encode[T any](document T) (string, error) {
 }
 
 // YAML is the document's object as it is now, written as closely as possible to how it was read. If only apiVersion has changed, all
-// other text stays. If fields were added or removed too, order and comments stay. After other changes the comments are lost.
+// other text stays. If fields were added or removed, or texts changed, order and comments stay. After other changes the comments are lost.
 func (d *Document) YAML() (text string, lostComments bool, err error) {
 	if !d.section.isJSON {
 		for _, write := range []func() string{d.edited, d.encoded} {
@@ -88,7 +88,7 @@ func (d *Document) encoded() string {
 	return text.String()
 }
 
-// aligned copies a node with the keys of maps that the value has. Keys that it has gained come first.
+// aligned copies a node with the texts, and the keys of maps, that the value has. Keys that it has gained come first.
 func aligned(node *yamlv3.Node, value any) *yamlv3.Node {
 	out := *node
 	if items, isList := value.([]any); isList && node.Kind == yamlv3.SequenceNode && len(items) == len(node.Content) {
@@ -96,6 +96,9 @@ func aligned(node *yamlv3.Node, value any) *yamlv3.Node {
 		for i, item := range items {
 			out.Content[i] = aligned(node.Content[i], item)
 		}
+	}
+	if text, isText := value.(string); isText && node.Kind == yamlv3.ScalarNode && node.ShortTag() == "!!str" {
+		out.Value = text
 	}
 	fields, isMap := value.(map[string]any)
 	if !isMap || node.Kind != yamlv3.MappingNode {

@@ -124,7 +124,6 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	names := reservation.NewKeeper(records, planes, orphans)
 	composer.Reservations = names
 	composer.Cache, composer.SharedHost = to.children, sharedhost.NewGate(planes)
-	composer.Fleet = fleet{providerHosts, catalog}
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
 	marker := usages.New(catalog, planes, bindings)
 	defaults := defaultinstances.New(defaultinstances.Config{
@@ -156,6 +155,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker,
 	})
 	composer.Neighbours = instances.Neighbours()
+	composer.Fleet = fleet{providerHosts, catalog, instances}
 	providerHosts.Mover = &moves.Mover{Catalog: catalog, Planes: planes, Composer: composer}
 	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle, marker.Handle, defaults.Handle))
 	providerHosts.Subscribe(instances.HostChanged)

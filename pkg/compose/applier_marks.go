@@ -49,7 +49,7 @@ func (ap *applier) markLeft(ctx context.Context, plan *engine.Plan, next []attem
 
 // mayPass says whether a write has failed for an outage, also of a webhook, or for a race.
 func mayPass(err error) bool {
-	return plane.IsTransient(err) || budget.IsBusy(err) || apierrors.IsInternalError(err) || apierrors.IsConflict(err)
+	return plane.IsTransient(err) || budget.IsBusy(err) || apierrors.IsConflict(err)
 }
 
 func (ap *applier) markOrphansAt(ctx context.Context, plan *engine.Plan, at v1alpha1.ObjectKey) error {

@@ -3,6 +3,7 @@ package compose
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -14,6 +15,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/workload"
 )
 
@@ -97,6 +99,15 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 			w.recordAttempt(plan, done)
 		}
 		// The answers have the values that the next level reads.
+		plan = w.planner.plan(ctx)
+	}
+
+	// Workloads that have to wait still get their replicas.
+	wasScaled, unscaled := ap.scaleHeldBack(ctx, plan, stored)
+	if isSuperseded(unscaled) && !wasScaled {
+		return nil, unscaled
+	}
+	if sideErr = cmp.Or(sideErr, unscaled); wasScaled {
 		plan = w.planner.plan(ctx)
 	}
 
@@ -225,7 +236,13 @@ func (ap *applier) failures(ctx context.Context, plan *engine.Plan) (warnings []
 			}
 		}
 	}
+	late := 0
 	for _, f := range ap.report.failedForGood(plan) {
+		if errors.Is(f.Err, plane.ErrOutOfTime) {
+			late++
+			first = cmp.Or(first, plane.ErrOutOfTime)
+			continue
+		}
 		reason, awaitsClaim := v1alpha1.ReasonChildFailed, ap.scope.awaitsClaim(f.Key.Target, f.Err)
 		if awaitsClaim {
 			reason = v1alpha1.ReasonClaimNotAccepted
@@ -237,6 +254,9 @@ func (ap *applier) failures(ctx context.Context, plan *engine.Plan) (warnings []
 		if first == nil && (!awaitsClaim || ap.scope.isAccepted(f.Key.GroupResource)) { // krop is notified when a claim is accepted
 			first = failure
 		}
+	}
+	if late > 0 {
+		warnings = append(warnings, fmt.Sprintf("the time ended before all children were written: krop writes the other %d in the background", late))
 	}
 	return warnings, first
 }

@@ -33,7 +33,9 @@ type attempt struct {
 	replaces bool
 	// repeats are the keys that the dry run of a create has found twice.
 	repeats []managedfields.Repeat
-	err     error
+	// isDispensable says that a write is accepted without this dry run, if there is no time for it.
+	isDispensable bool
+	err           error
 }
 
 func (a attempt) hash() string { return hashOf(a.child.Object) }

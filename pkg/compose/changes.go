@@ -147,7 +147,7 @@ func (c *changing) of(row v1alpha1.ComposedResource) *v1alpha1.ChildChange {
 	if isWaiting && row.Cause != "" && c.plan.DemandFor(row) == fate.Dropped {
 		row = decided(row, deletion.Facts{Cause: row.Cause}.With(fate.InRow(row)))
 	}
-	goesLater := row.Reason == v1alpha1.ReasonKeptForWorkloads && c.plan.Node(v1alpha1.NodeID(row.ID)) == nil // no successor's row says it
+	goesLater := row.Reason == v1alpha1.ReasonKeptForWorkloads
 	switch {
 	case row.State == v1alpha1.StateDeleting, goesLater:
 		return c.removed(row, change)

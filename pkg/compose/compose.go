@@ -163,6 +163,8 @@ type Result struct {
 	Changes *v1alpha1.Changes
 	// Warnings are for the Warning header: failures after the instance was stored, and skipped dry runs.
 	Warnings []string
+	// PlaneWarnings are those of the dry runs outside of the consumer's workspace. Only the preview of a blueprint's edit has them.
+	PlaneWarnings []string
 	// Left are the children that Teardown or Prune has taken out of the inventory, and has left as they are. They are orphans now.
 	Left []v1alpha1.ComposedResource
 	// Contested says that another manager keeps changing a child, as the status says. It has to be renewed after ContestMemory.

@@ -21,6 +21,7 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 		s.stalled = isLasting(request, rejection.Finding{Err: err})
 	}
 	s.health, s.author = s.health.WithAuthorsReady(s.author)
+	s.health = withUnfitness(s.health, plan, composition.Resources)
 	if s.composition.StatusWaitingFor = ""; s.health.Summary == v1alpha1.SummaryActive && len(plan.StatusWaiting) > 0 {
 		s.composition.StatusWaitingFor = engine.Truncated(plan.StatusWaiting[0].String())
 	}

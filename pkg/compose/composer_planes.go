@@ -95,3 +95,6 @@ func (noFleet) IsSchedulable(context.Context, v1alpha1.HostKey) (bool, error) { 
 
 // Siblings implements fleet.
 func (noFleet) Siblings(v1alpha1.ExportKey) []*engine.Program { return nil }
+
+// NewestIn implements namespacesetup.Blueprints.
+func (noFleet) NewestIn(v1alpha1.ExportKey, namespacesetup.Place) *engine.Program { return nil }

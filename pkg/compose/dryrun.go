@@ -121,7 +121,7 @@ func (w *writer) checkElsewhere(ctx context.Context, a attempt) (*unstructured.U
 		answer.SetNamespace(a.child.Key.Namespace)
 		answer.SetName(a.child.Key.Name)
 		return answer, nil
-	case isInvalidAnywhere(err), w.isOffered(a.node) && deniesValue(err):
+	case isInvalidAnywhere(err), errors.Is(err, plane.ErrOutOfTime), w.isOffered(a.node) && deniesValue(err):
 		return nil, err
 	default:
 		return nil, errNamespaceToCome

@@ -123,7 +123,7 @@ func TestMissingReferenceHoldsBackOnlyWhatDependsOnIt(t *testing.T) {
 	}
 }
 
-func TestMissingReferenceHoldsBackPruneOfItsDependentsOnly(t *testing.T) {
+func TestAMissingReferenceKeepsItsDependentsButNoRemovedMember(t *testing.T) {
 	f := newFixture(t, referring, referringSpec("a", "b"))
 	f.put(f.consumerNamespace, "main", nil, map[string]string{"zone": "z1"})
 	f.put(f.providerNamespace, "x", map[string]string{"image": "yes"}, map[string]string{"size": "1"})
@@ -135,7 +135,7 @@ func TestMissingReferenceHoldsBackPruneOfItsDependentsOnly(t *testing.T) {
 	f.change(map[string]any{"names": []any{"a"}})
 	f.admit()
 	f.prune()
-	f.expectConsumers("d-a", "d-b", "i-a")
+	f.expectConsumers("d-a", "i-a")
 
 	f.put(f.consumerNamespace, "main", nil, map[string]string{"zone": "z2"})
 	f.prune()
@@ -245,7 +245,7 @@ func TestReadsThatFailHoldBackOnlyWhatDependsOnThem(t *testing.T) {
 	if pruned, err := f.composer.Prune(t.Context(), f.request(), result.Plan, f.store); err != nil || pruned.Err != nil {
 		t.Fatalf("prune: %v, %v", err, pruned.Err)
 	}
-	f.expectConsumers("d-a", "d-b", "i-a", "m-x", "main")
+	f.expectConsumers("d-a", "i-a", "m-x", "main")
 	if zone, _, _ := unstructured.NestedString(result.Instance.Object, "status", "zone"); zone != "z1" {
 		t.Errorf("status.zone is %q, want it to stay while it isn't known", zone)
 	}

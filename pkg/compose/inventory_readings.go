@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/workloads"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -32,6 +33,16 @@ type reading struct {
 func (r reading) isUnlisted() bool { return r.row.Name == "" }
 
 func (r reading) isLost() bool { return plane.IsGone(r.err) && r.row.UID != "" }
+
+func workloadsIn(readings []reading) engine.Observed {
+	found := engine.Observed{}
+	for _, r := range readings {
+		if r.object != nil && workloads.Is(r.row.GroupKind()) {
+			found[r.key] = r.object
+		}
+	}
+	return found
+}
 
 func (inv *inventory) recordReads(readings []reading) {
 	inv.readings = readings
@@ -83,7 +94,7 @@ func noteLostKeys(row *v1alpha1.ComposedResource, program *engine.Program, live 
 
 // notePartialLoss is for a child that stays. Each such loss needs its own acknowledgement, so which must tell them apart.
 func notePartialLoss(row *v1alpha1.ComposedResource, which string) {
-	row.LostUID = row.UID + types.UID(partialLoss+which)
+	row.LostUID = row.UID + types.UID(engine.PartialLoss+which)
 }
 
 func isNeededData(row *v1alpha1.ComposedResource) bool {

@@ -82,7 +82,7 @@ func (s *lastSteps) check(ctx context.Context, of *work, living *engine.Plan) (f
 func isWorthWaiting(err error) bool {
 	var answer apierrors.APIStatus
 	isQuota := errors.As(err, &answer) && rejection.ReasonOfAnswer(answer.Status()) == v1alpha1.ReasonQuotaExceeded
-	isOutage := (plane.IsTransient(err) || apierrors.IsInternalError(err)) && !errors.Is(err, plane.ErrHostGone)
+	isOutage := plane.IsTransient(err) && !errors.Is(err, plane.ErrHostGone)
 	return isQuota || isOutage || budget.IsBusy(err) || errors.Is(err, context.Canceled)
 }
 

@@ -35,9 +35,12 @@ func TestRecreatedDataIsAConditionUntilThatLossIsAcknowledged(t *testing.T) {
 		if told == nil {
 			t.Fatal("nobody is told")
 		}
+		if ready := condition(t, f.store.get(), v1alpha1.ConditionReady); ready != "False" || condition(t, f.store.get(), v1alpha1.ConditionStalled) != "True" {
+			t.Errorf("without its data, Ready is %s", ready)
+		}
 		_, token, _ := strings.Cut(told.Message, v1alpha1.AnnotationAcknowledgeDataLoss+"=")
 		f.annotateInstance(v1alpha1.AnnotationAcknowledgeDataLoss, token)
-		if f.settle(); condition(t, f.store.get(), v1alpha1.ConditionDataRecreated) != "" {
+		if f.settle(); condition(t, f.store.get(), v1alpha1.ConditionDataRecreated) != "" || condition(t, f.store.get(), v1alpha1.ConditionReady) != "True" {
 			t.Fatal("the condition stays")
 		}
 	}
@@ -81,8 +84,9 @@ func TestReadersOfDataThatSomebodyDeletesWaitWhileAFinalizerKeepsIt(t *testing.T
 
 			f.hold(f.child("store"))
 			f.settle()
-			if ready, image := condition(t, f.store.get(), v1alpha1.ConditionReady), f.child("server").Data["image"]; ready != "True" || image != "2" {
-				t.Errorf("once it is gone, Ready is %s, and the reader has the image %s", ready, image)
+			ready, image := condition(t, f.store.get(), v1alpha1.ConditionReady) == "True", f.child("server").Data["image"]
+			if ready != (name == "no data") || image != "2" {
+				t.Errorf("once it is gone, Ready is %t, and the reader has the image %s", ready, image)
 			}
 		})
 	}

@@ -56,7 +56,7 @@ func (p *planner) planInput() engine.PlanInput {
 	input := engine.PlanInput{
 		Observed: p.inventory.observed, Read: p.reader.references, Replies: p.calls.replies, Status: p.calls.status, AcceptEmpty: p.calls.acceptsEmpty,
 		Host: p.scope.request.host, Before: p.scope.request.Before, DryRun: p.scope.mode.checksOnly, StandIns: p.inventory.standIns(),
-		Installed: p.reader.installed,
+		Installed: p.reader.installed, Found: workloadsIn(p.inventory.readings),
 	}
 	if p.scope.mode.deletes {
 		input.Deleting = p.inventory.rows

@@ -183,7 +183,10 @@ func (p *preflight) admitted(ctx context.Context, plan *engine.Plan, warnings []
 	result := &Result{
 		Instance: instance, Plan: plan, Seen: p.inventory.seen(), Cached: p.inventory.cached(), TakesOver: p.ownership.takesOverShared(rows),
 		TakesReleased: slices.ContainsFunc(rows, p.ownership.exposesReleased),
-		Warnings:      slices.Concat(warnings, p.skippedWarnings(plan), notValidWarnings(rows), describeWithheld(plan)),
+		Warnings:      slices.Concat(warnings, p.skippedWarnings(plan), p.work.uncheckedWarnings(), notValidWarnings(rows), describeWithheld(plan)),
+	}
+	if p.scope.mode.previewsEdit {
+		result.PlaneWarnings = p.scope.planeWarnings(p.work.reader.secretsIfComplete())
 	}
 	if held := p.restore.findHold(ctx, plan); held != nil {
 		if p.scope.mode.listsChanges {
@@ -192,7 +195,7 @@ func (p *preflight) admitted(ctx context.Context, plan *engine.Plan, warnings []
 		return p.admitHeld(result, rows, held)
 	}
 	p.inventory.counter = max(p.inventory.counter, p.inventory.newestCounter()) + 1
-	result.Warnings = slices.Concat(result.Warnings, p.sideEffects(rows), p.scope.takeover.Warnings(plan))
+	result.Warnings = slices.Concat(result.Warnings, p.sideEffects(rows), p.heldBackWarnings(plan, rows), p.scope.takeover.Warnings(plan))
 	var next status
 	if p.scope.mode.isPreview {
 		next, result.Warnings = p.report.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)
@@ -241,7 +244,7 @@ func (p *preflight) skippedWarnings(plan *engine.Plan) []string {
 	var children []string
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			if why := p.inventory.child(child.Key).skipped; why != nil {
+			if why := p.inventory.child(child.Key).skipped; why != nil && !errors.Is(why, errUnchecked) {
 				children = append(children, fmt.Sprintf("%s: %v", pass.Describe(&plan.Nodes[i], child.Key), why))
 			}
 		}

@@ -96,10 +96,12 @@ func TestTheGenerationThatServesStaysWithAFewLaterOnes(t *testing.T) {
 	f.expectChildren(0, "config-a", "list-a", "notes-a")
 }
 
-func TestRenamedConfigMapsGoWhenTheyAreSwitchedOffOrDeleted(t *testing.T) {
+func TestConfigMapsThatAreSwitchedOffStayForOldPodsButNotForADeletion(t *testing.T) {
 	f := newRenaming(t)
 	f.release("b")
 	f.succeeds(f.update(map[string]any{"wanted": false}))
+	f.expectChildren(0, "config-a", "config-b", "list-b", "notes-b")
+	f.finishRollout(1)
 	f.expectChildren(0, "list-b", "notes-b")
 	f.succeeds(f.update(map[string]any{"wanted": true}))
 	f.release("c")

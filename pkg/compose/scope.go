@@ -3,7 +3,9 @@ package compose
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -17,6 +19,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/reservation"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
+	"go.opendefense.cloud/krop/pkg/message/redact"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
@@ -35,6 +38,8 @@ type scope struct {
 	bindings   presentBindings
 	takeover   handover.Takeover
 	exemptions *exemptions
+	// warned has the texts that warnOn has got.
+	warned sync.Map
 }
 
 func (s *scope) plane(ctx context.Context, target v1alpha1.Target) (plane.Plane, error) {
@@ -57,8 +62,28 @@ func (s *scope) writeOptions() plane.WriteOptions {
 // createOptions has the API server check the fields of a produced object. Those of a template were checked when it was compiled.
 func (s *scope) createOptions(node *engine.Node) plane.WriteOptions {
 	options := s.writeOptions()
-	options.Strict = node.Produced
+	options.Strict, options.Warn = node.Produced, s.warnOn(node.Target)
 	return options
+}
+
+// warnOn collects a plane's warnings for the provider who edits the blueprint. Those of a consumer's workspace are not the provider's.
+func (s *scope) warnOn(target v1alpha1.Target) func(text string) {
+	if !s.mode.previewsEdit || target == v1alpha1.TargetConsumer {
+		return nil
+	}
+	return func(text string) { s.warned.Store(fmt.Sprintf("the %s plane warns: %s", target, text), true) }
+}
+
+// planeWarnings are sorted, and have no values of Secrets. Without a redactor, there are none.
+func (s *scope) planeWarnings(secrets *redact.Redactor) (warnings []string) {
+	if secrets == nil {
+		return nil
+	}
+	for text := range s.warned.Range {
+		warnings = append(warnings, engine.Truncated(secrets.Text(text.(string))))
+	}
+	slices.Sort(warnings)
+	return warnings
 }
 
 func (s *scope) dryRunOptions() plane.WriteOptions {

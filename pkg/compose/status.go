@@ -21,6 +21,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // status is what an instance's status is made from.
@@ -70,6 +71,7 @@ func (r *report) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) s
 	if health.Summary == v1alpha1.SummaryActive {
 		authors, _, _ := plan.Conditions(health.Conditions) // the final status reports an error
 		health, _ = health.WithAuthorsReady(authors)
+		health = withUnfitness(health, plan, rows)
 	}
 	return status{composition: r.composition(plan, rows), health: health, reportsGeneration: r.scope.request.Program.ReportsGeneration()}
 }
@@ -147,6 +149,9 @@ func (r *report) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) 
 		*row = dropped(plan, *row)
 		*row = decided(*row, deletion.Facts{Cause: row.Cause}.With(fate.InRow(*row)))
 	case errors.Is(state.err, context.Canceled): // nothing is wrong with the child: there was no time for it
+	case errors.Is(state.err, plane.ErrOutOfTime):
+		row.State, row.WaitingFor = v1alpha1.StatePending, ""
+		pass.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + " " + engine.NotWrittenYet}.PutInto(row)
 	case errors.Is(state.err, rejection.ErrOvertaken):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
 		pass.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + ": " + rejection.ErrOvertaken.Error()}.PutInto(row)

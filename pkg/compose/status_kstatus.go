@@ -42,7 +42,9 @@ func (s status) kstatus(instance *unstructured.Unstructured, had metav1.Conditio
 		return repeat(first, v1alpha1.ConditionReconciling)
 	case isLeft:
 		return repeat(engine.Condition{Reason: had.Reason, Message: had.Message}, had.Type)
-	case s.health.Summary == v1alpha1.SummaryActive:
+	case first.Reason == v1alpha1.ReasonRecreated: // no wait brings the data back
+		return repeat(first, v1alpha1.ConditionStalled)
+	case first.Status == string(metav1.ConditionTrue):
 		return engine.Condition{}
 	case s.health.Summary == v1alpha1.SummaryError && (s.stalled || s.evaluated && s.plan == nil && had.Type == v1alpha1.ConditionStalled):
 		return repeat(first, v1alpha1.ConditionStalled) // Prune has tried no child, and keeps what Apply has found

@@ -16,35 +16,28 @@ import (
 
 // A child with data that is lost comes back empty, and may be ready. Its user has to learn of that.
 
-// partialLoss follows the UID in the LostUID of a child that has only lost a part.
-const partialLoss = "/"
-
-func isRecreated(row v1alpha1.ComposedResource) bool {
-	return row.LostUID != "" && row.UID != "" && row.UID != row.LostUID
-}
-
 func isRecreatedSecret(row v1alpha1.ComposedResource) bool {
-	return isRecreated(row) && row.Key().GroupResource == schema.GroupResource{Resource: "secrets"}
+	return engine.IsRecreated(row) && row.Key().GroupResource == schema.GroupResource{Resource: "secrets"}
 }
 
 func hasLostAPart(row v1alpha1.ComposedResource) bool {
-	return strings.Contains(string(row.LostUID), partialLoss)
+	return strings.Contains(string(row.LostUID), engine.PartialLoss)
 }
 
 func hasLostAClaim(row v1alpha1.ComposedResource) bool {
-	return isRecreated(row) && !isRecreatedSecret(row) && hasLostAPart(row)
+	return engine.IsRecreated(row) && !isRecreatedSecret(row) && hasLostAPart(row)
 }
 
 // mayHaveKeptVolumes is false where krop has checked the claims.
 func mayHaveKeptVolumes(row v1alpha1.ComposedResource) bool {
-	return isRecreated(row) && !hasLostAClaim(row) && row.Key().GroupResource != workloads.StatefulSets.GroupResource() && deletion.LeavesClaims(row.Key(), row.HoldsData)
+	return engine.IsRecreated(row) && !hasLostAClaim(row) && row.Key().GroupResource != workloads.StatefulSets.GroupResource() && deletion.LeavesClaims(row.Key(), row.HoldsData)
 }
 
 // losses describes the children that were created again, and returns the value that acknowledges just these.
 func losses(rows []v1alpha1.ComposedResource) (children []string, token string) {
 	var lost []string
 	for _, row := range rows {
-		if !isRecreated(row) {
+		if !engine.IsRecreated(row) {
 			continue
 		}
 		child := engine.Describe(row)
@@ -66,7 +59,7 @@ func unrepeatedSteps(rows []v1alpha1.ComposedResource) (ids []string) {
 		id, _, _ := strings.Cut(read, ".")
 		return slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.ID == id && matches(row) })
 	}
-	wasLost := func(read string) bool { return isOf(read, isRecreated) && !isOf(read, isRecreatedSecret) }
+	wasLost := func(read string) bool { return isOf(read, engine.IsRecreated) && !isOf(read, isRecreatedSecret) }
 	readsUID := func(read string) bool {
 		return wasLost(read) && !isOf(read, hasLostAClaim) && strings.HasSuffix(read, ".metadata.uid")
 	}
@@ -80,29 +73,34 @@ func unrepeatedSteps(rows []v1alpha1.ComposedResource) (ids []string) {
 
 // dataRecreated is that condition, if it holds and the author has none of its type.
 func dataRecreated(s status) []engine.Condition {
-	children, token := losses(s.composition.Resources)
-	if len(children) == 0 || slices.ContainsFunc(s.author, func(c engine.Condition) bool { return c.Type == v1alpha1.ConditionDataRecreated }) {
+	rows := s.composition.Resources
+	if !slices.ContainsFunc(rows, engine.IsRecreated) || slices.ContainsFunc(s.author, func(c engine.Condition) bool { return c.Type == v1alpha1.ConditionDataRecreated }) {
 		return nil
 	}
+	return []engine.Condition{{
+		Type: v1alpha1.ConditionDataRecreated, Status: string(metav1.ConditionTrue), Reason: v1alpha1.ReasonRecreated, Message: describeLosses(rows),
+	}}
+}
+
+// describeLosses is for rows that have one. It ends with the way to acknowledge them.
+func describeLosses(rows []v1alpha1.ComposedResource) string {
+	children, token := losses(rows)
 	advice := "Restore the data if you need it"
-	if slices.ContainsFunc(s.composition.Resources, isRecreatedSecret) {
+	if slices.ContainsFunc(rows, isRecreatedSecret) {
 		advice = "A Secret has new values, and a server may still expect the old ones: if logins fail, rotate the password, or ask the provider " +
 			"to restart the server or to restore the Secret. Restore other data if you need it"
 	}
 	lost := strings.Join(children, ", ")
-	if slices.ContainsFunc(s.composition.Resources, mayHaveKeptVolumes) {
+	if slices.ContainsFunc(rows, mayHaveKeptVolumes) {
 		lost += ". Some operators keep their volumes, so look at the data first"
 	}
-	if slices.ContainsFunc(s.composition.Resources, hasLostAClaim) {
+	if slices.ContainsFunc(rows, hasLostAClaim) {
 		lost += ". Other replicas or a snapshot may have filled the new volume, so look at the data first"
 	}
-	if steps := unrepeatedSteps(s.composition.Resources); len(steps) > 0 {
+	if steps := unrepeatedSteps(rows); len(steps) > 0 {
 		lost += ". What " + strings.Join(steps, ", ") + " did to it may be lost too, and is only done again when its template changes: " +
 			"change a field that it reads, such as a password's rotation, or tell the provider"
 	}
-	return []engine.Condition{{
-		Type: v1alpha1.ConditionDataRecreated, Status: string(metav1.ConditionTrue), Reason: v1alpha1.ReasonRecreated,
-		Message: fmt.Sprintf("lost, and created again without its data: %s. %s, and then set the annotation %s=%s",
-			engine.Truncated(lost), advice, v1alpha1.AnnotationAcknowledgeDataLoss, token),
-	}}
+	return fmt.Sprintf("lost, and created again without its data: %s. %s, and then set the annotation %s=%s",
+		engine.Truncated(lost), advice, v1alpha1.AnnotationAcknowledgeDataLoss, token)
 }

@@ -118,6 +118,7 @@ func (w *writer) apply(ctx context.Context, at plane.Plane, a attempt, live *uns
 func (w *writer) dryRunApply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	live = w.scope.request.withOtherWritersFields(live, a.row)
 	options := w.scope.dryRunOptions()
+	options.Warn = w.scope.warnOn(a.node.Target)
 	options.Spared = a.spared(live, options.FieldManager)
 	return at.Apply(ctx, a.node.GVR, a.withKeptValues(live), live, options)
 }

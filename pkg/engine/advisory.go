@@ -8,8 +8,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// This file lists the conditions that krop gives an instance only while they apply, and that leave Ready as it is. The server
-// removes them by this list.
+// This file lists the conditions that krop gives an instance only while they apply. They leave Ready as it is, except for the causes
+// in unfit.go. The server removes them by this list.
 
 // Renewal says which writes of a status decide anew about a condition. Other writes keep it as it is.
 type Renewal int

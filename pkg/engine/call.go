@@ -102,7 +102,13 @@ func (r *production) call() (*Call, error) {
 func (r *production) step(of *PipelineStep) (Step, error) {
 	step := Step{Name: of.Name, Function: of.Function, Input: of.Input, RequiredSchemas: of.RequiredSchemas}
 	step.BuiltIn = r.Composite != nil && of.Function == v1alpha1.FunctionAutoReady
-	secrets, err := r.objectsByName(of.Credentials)
+	// A function does without a credential whose optional Secret is absent.
+	credentials := maps.Clone(of.Credentials)
+	maps.DeleteFunc(credentials, func(_ string, id v1alpha1.NodeID) bool {
+		node := r.plan.Node(id)
+		return node.External && r.plan.lacksOptional(node)
+	})
+	secrets, err := r.objectsByName(credentials)
 	if err != nil {
 		return step, err
 	}

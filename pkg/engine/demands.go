@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -50,7 +51,26 @@ func (p *Plan) awaitedKeys(node *NodePlan) sets.Set[v1alpha1.ObjectKey] {
 	}
 	keys := sets.New[v1alpha1.ObjectKey]()
 	for _, name := range names {
-		keys.Insert(v1alpha1.ObjectKey{Target: node.Target, GroupResource: node.GVR.GroupResource(), Namespace: name.Namespace, Name: name.Name})
+		keys.Insert(node.keyOf(name))
 	}
 	return keys
+}
+
+func (n *Node) keyOf(name types.NamespacedName) v1alpha1.ObjectKey {
+	return v1alpha1.ObjectKey{Target: n.Target, GroupResource: n.GVR.GroupResource(), Namespace: name.Namespace, Name: name.Name}
+}
+
+// isRemovedMember says whether a list that waits has lost a row's child. It is false if that may only have got another name, under which
+// it does not exist yet. A member that keeps its name speaks against that, but is no proof for data.
+func (p *Plan) isRemovedMember(node *NodePlan, row v1alpha1.ComposedResource) bool {
+	if p.lacksOptional(node) || p.DemandFor(row) != fate.Dropped {
+		return false
+	}
+	members, existing := p.awaited[node.ID], 0
+	for key := range members {
+		if p.observed[key] != nil {
+			existing++
+		}
+	}
+	return existing == len(members) || (existing > 0 && row.HoldsData == v1alpha1.DataNone)
 }

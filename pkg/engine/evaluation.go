@@ -108,6 +108,8 @@ type evaluationQueries interface {
 	Expected(id v1alpha1.NodeID) (types.NamespacedName, error)
 	// Names are the final names of the objects of a node that waits. It fails if these, or its includeWhen, have to wait too.
 	Names(id v1alpha1.NodeID) ([]types.NamespacedName, error)
+	// Replicas is spec.replicas of these objects, where it is an expression that reads only the instance.
+	Replicas(id v1alpha1.NodeID) map[types.NamespacedName]int64
 	// NamespacesIn says where a planned or existing child has namespaces that consumers write, and that mean the consumer's own.
 	NamespacesIn(id v1alpha1.NodeID, child *unstructured.Unstructured) []knownkinds.Reference
 	// ExpressionInputs are the nodes that an expression of a node reads. The id is empty for the instance's status.

@@ -116,6 +116,7 @@ func (p *Plan) describeObserved(row *v1alpha1.ComposedResource, node *NodePlan, 
 	}
 	p.reportNotSynced(row, child.Observed)
 	p.reportScaledToZero(row, node, child)
+	reportUnfit(row, child.Observed)
 }
 
 func observedState(node *NodePlan) v1alpha1.State {
@@ -162,6 +163,7 @@ func (p *Plan) earlierRows(previous []v1alpha1.ComposedResource, wanted map[v1al
 			}
 			row.State, row.WaitingFor, row.Reason, row.Details, row.Message = current.State, current.WaitingFor, current.Reason, current.Details, current.Message
 			p.describeStaying(&row, node)
+			p.describeHeldBack(&row, node)
 			p.noteResult(&row, node)
 		}
 		if node == nil {
@@ -230,7 +232,7 @@ func Truncated(message string) string {
 
 // Stale returns the children that the instance no longer needs: their node is Desired or Ignored and doesn't have them any more, or
 // the program has no such node, and no undecided node may turn out to need them. Rows without a name are never stale, since they
-// have no child. Neither is a renamed child that Pods may still need.
+// have no child. Neither is a child that old Pods may still need. A member that a waiting list has lost is.
 func Stale(plan *Plan, rows []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
 	wanted := wantedKeys(plan)
 	kept := plan.keptForWorkloads(rows, wanted)
@@ -253,6 +255,9 @@ func stale(plan *Plan, row v1alpha1.ComposedResource, wanted map[v1alpha1.Object
 	if node := writer(plan, row); node != nil {
 		if plan.isStillNamed(node) {
 			return false
+		}
+		if node.Collection && node.Outcome == Pending {
+			return plan.isRemovedMember(node, row)
 		}
 		return (node.Outcome == Ignored || node.Outcome == Desired && node.isWritten()) && !plan.keepsForPipeline(node, row)
 	}

@@ -29,6 +29,8 @@ type PlanInput struct {
 	Adoptions map[string]Adoption
 	// StandIns are objects of others in the places of lost children. Expressions and readiness read them instead. They are no children.
 	StandIns Observed
+	// Found are the workloads as they were before the work wrote them, or tried to.
+	Found Observed
 	// Installed has an entry for each observed child that is a release. Without one, only the release's own status counts.
 	Installed map[v1alpha1.ObjectKey]*readiness.Installed
 	// HandedDetails are the connection details of a composite that was taken over. Functions get those that the instance's Secret lacks.

@@ -61,6 +61,7 @@ type Plan struct {
 	evaluation Evaluation // nil with a startError
 	startError error
 	observed   Observed
+	found      Observed
 	// secrets hides values in what the controllers of children report.
 	secrets *redact.Redactor
 	// called says that the plan depends on a call of the pipeline. pipelineWaiting is why it has neither an answer nor an error.

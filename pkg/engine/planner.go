@@ -43,7 +43,7 @@ func (p *Program) PlanWith(instance *unstructured.Unstructured, consumer logical
 
 // plan visits all nodes. If override isn't nil, the pipeline fails with it. The production is nil without a pipeline.
 func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput, override error) (*Plan, *production) {
-	plan := &Plan{Nodes: make([]NodePlan, len(p.Nodes)), observed: input.Observed, secrets: redactorOf(input.Observed, input.Read)}
+	plan := &Plan{Nodes: make([]NodePlan, len(p.Nodes)), observed: input.Observed, found: input.Found, secrets: redactorOf(input.Observed, input.Read)}
 	for i := range p.Nodes {
 		plan.Nodes[i].Node = &p.Nodes[i]
 	}
@@ -91,6 +91,7 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 			node.Outcome = Ignored
 		} else {
 			planner.visit(node)
+			planner.observeHeldBack(node)
 		}
 	}
 	if planner.production != nil {
@@ -335,7 +336,7 @@ func (p *planner) observe(node *NodePlan) {
 			present = append(present, object)
 		}
 	}
-	p.evaluation.Observe(node.ID, present)
+	p.evaluation.Observe(node.ID, allAsRunning(present))
 	if len(present) == len(node.Children) {
 		p.checkReadiness(node)
 	}
@@ -381,7 +382,7 @@ func (p *planner) planReference(node *NodePlan) {
 	read := tried && reading.Failure == ""
 	if node.Unreadable = reading.Failure; read {
 		node.Found = reading.Objects
-		p.evaluation.Observe(node.ID, node.Found)
+		p.evaluation.Observe(node.ID, allAsRunning(node.Found))
 	}
 	if p.checkReadiness(node); !read || !node.Selects && len(node.Found) == 0 {
 		node.Outcome = Pending

@@ -64,6 +64,8 @@ type Program struct {
 	// MetadataReads are the fields of the instance's metadata that expressions read, each as a path below metadata.
 	// An empty path stands for all of it.
 	MetadataReads [][]string
+	// RenewedBy are the fields of the instance that a renewOn reads, such as spec.rotation.
+	RenewedBy []string
 	// DataPolicy is for children that hold data; nil if they are deleted like all others.
 	DataPolicy *v1alpha1.DataPolicy
 	// AllowDataLoss is that of the GraphRevision: for ids of nodes, the last revision that may delete their data.
@@ -164,6 +166,8 @@ type Traits struct {
 	MayBeAbsent bool
 	// Reads are the nodes that its expressions read, without those that it only comes after.
 	Reads []v1alpha1.NodeID
+	// IsConditional says that it has an includeWhen.
+	IsConditional bool
 	// HasStatus says that the kind has a status, and that it is not krop's own.
 	HasStatus bool
 	// ReadyWhenExample fits the kind's schema, and follows the object's name and a dot. It is empty if the schema suggests none.

@@ -37,7 +37,7 @@ var opinions = map[Verdict]readiness.Opinion{VerdictReady: readiness.SaysReady, 
 
 // readinessOf is for a child that is observed.
 func (n *NodePlan) readinessOf(child Child) readiness.Report {
-	input := n.readinessInput(child.Observed, n.Ready || child.Ready)
+	input := n.readinessInput(asRunning(child.Observed), n.Ready || child.Ready)
 	input.Function, input.NeedsFunction = opinions[child.verdict], n.Composed
 	input.Installed = child.installed
 	if child.Run.CleanedUp {

@@ -43,6 +43,7 @@ type indexed struct {
 	progress progress
 	intent   intent
 	binding  bindingState
+	isolated isolatedUse
 	// children are hashes of the children in the inventory, sorted.
 	children []uint64
 	// namespaceChecked says that this process has compared the instance with its namespace.
@@ -115,10 +116,12 @@ func (x *index) put(instance *unstructured.Unstructured) (key v1alpha1.InstanceK
 	}
 	rows, host := inventory(instance), engine.HostOf(instance)
 	sources, children, now := sourcesOf(rows, host), childHashes(rows), progressOf(instance)
+	isolated := isolatedUseOf(key, instance, rows)
 	x.mutex.Lock()
 	defer x.mutex.Unlock()
 	i := x.ensure(key, instance.GetUID())
 	before := i.usage
+	i.isolated = isolated
 	i.children, i.host = children, host
 	if !x.closed {
 		i.count(now.state)

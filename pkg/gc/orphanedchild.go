@@ -69,7 +69,7 @@ func (s sweep) read(ctx context.Context, o *orphanedChild) (exists bool, err err
 // isOutOfReach says whether the child's plane went with a binding or a provider. If it comes back, a watch finds the child again.
 func (s sweep) isOutOfReach(ctx context.Context, c candidate, err error) bool {
 	if c.target == v1alpha1.TargetConsumer {
-		return !plane.IsTransient(err) && !apierrors.IsInternalError(err)
+		return !plane.IsTransient(err)
 	}
 	return c.target == v1alpha1.TargetProvider && apierrors.IsForbidden(err) && s.Kcp.IsAbsent(ctx, c.export.Cluster)
 }

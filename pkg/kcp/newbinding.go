@@ -70,6 +70,5 @@ func (c *completeReads) bindingState(resource schema.GroupResource) (isSeen, isN
 // isUnanswered says that a failure tells nothing about the object. A 429 is passed on: a request that waits would add to the load.
 func isUnanswered(err error) bool {
 	_, isDenied := plane.DeniedBy(err)
-	return isDenied || plane.IsNotServed(err) || apierrors.IsInternalError(err) ||
-		plane.IsTransient(err) && !apierrors.IsTooManyRequests(err) && !budget.IsBusy(err)
+	return isDenied || plane.IsNotServed(err) || (plane.IsTransient(err) && !apierrors.IsTooManyRequests(err) && !budget.IsBusy(err))
 }

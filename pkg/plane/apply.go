@@ -60,9 +60,9 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 // apply also returns the existing object as a refusal has left it: its managed fields may have changed.
 func (s *server) apply(ctx context.Context, at Object, desired, live *unstructured.Unstructured, options WriteOptions) (answer, left *unstructured.Unstructured, err error) {
 	if options.DryRun {
-		answer, err = s.dryRunApply(ctx, at, desired, live, options.FieldManager)
+		answer, err = s.dryRunApply(ctx, at, desired, live, options)
 		if claimed := withLeftDefaults(live, desired, err, options.FieldManager); claimed != nil {
-			answer, err = s.dryRunApply(ctx, at, desired, claimed, options.FieldManager)
+			answer, err = s.dryRunApply(ctx, at, desired, claimed, options)
 		}
 		return answer, live, err
 	}
@@ -84,7 +84,7 @@ func (s *server) apply(ctx context.Context, at Object, desired, live *unstructur
 	if claimed == nil {
 		return answer, live, err
 	}
-	if _, err := s.dryRunApply(ctx, at, desired, withLeftDefaults(live, desired, err, options.FieldManager), options.FieldManager); err != nil {
+	if _, err := s.dryRunApply(ctx, at, desired, withLeftDefaults(live, desired, err, options.FieldManager), options); err != nil {
 		return nil, live, err // without them, it is invalid too: so they stay nobody's
 	}
 	return s.applyClaimed(ctx, at, claimed, desired, options)

@@ -20,8 +20,9 @@ import (
 // those that desired has dropped, and may be refused for them: for two fields that exclude each other, of
 // which the real Apply would remove one. Then it is asked again with a merge patch that
 // removes them. That one replaces lists as a whole, so it is no more than a second opinion.
-func (s *server) dryRunApply(ctx context.Context, at Object, desired, live *unstructured.Unstructured, manager string) (*unstructured.Unstructured, error) {
-	options := WriteOptions{FieldManager: manager, DryRun: true}
+func (s *server) dryRunApply(ctx context.Context, at Object, desired, live *unstructured.Unstructured, asked WriteOptions) (*unstructured.Unstructured, error) {
+	manager := asked.FieldManager
+	options := WriteOptions{FieldManager: manager, DryRun: true, Warn: asked.Warn}
 	answer, refusal := s.serverSideApply(ctx, at, under(desired, live), options)
 	if refusal == nil && drops(live, desired, manager) {
 		return s.dryRunDrop(ctx, at, desired, live, answer, options)

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -33,11 +35,23 @@ func reach(err error) error {
 	return fmt.Errorf("%w: %w", ErrNotReachable, err)
 }
 
-// IsTransient says whether a server could not be reached or was too busy, so that the same request may succeed a moment later.
-// The error may be from a plane or from any other client.
+// IsTransient says whether the same request may succeed a moment later: a server could not be reached, was too busy, or has failed. An
+// API server answers 500 when its etcd changes the leader, or a webhook is down. The error may be from a plane or from any other client.
 func IsTransient(err error) bool {
-	return errors.Is(err, ErrNotReachable) || isNetworkFailure(err) || apierrors.IsServiceUnavailable(err) || apierrors.IsTimeout(err) ||
-		apierrors.IsServerTimeout(err) || apierrors.IsTooManyRequests(err)
+	if status, isAnswered := answer(err); isAnswered && status.Code >= http.StatusInternalServerError && !isAboutObject(status) {
+		return true
+	}
+	return errors.Is(err, ErrNotReachable) || errors.Is(err, ErrOutOfTime) || isNetworkFailure(err) || apierrors.IsTooManyRequests(err)
+}
+
+// aboutObject are the ways in which API servers reject an object with 500. None has a reason of its own.
+var aboutObject = []string{
+	removedVersion, untypedPatch, "failed to convert new object", "failed to convert merged object", "unable to convert unstructured object",
+	"request is too large", "trying to send message larger than max",
+}
+
+func isAboutObject(status metav1.Status) bool {
+	return slices.ContainsFunc(aboutObject, func(text string) bool { return strings.Contains(status.Message, text) })
 }
 
 // isNetworkFailure says whether a connection could not be made, broke or timed out, also behind a proxy. A certificate that either side

@@ -12,6 +12,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
+const untypedPatch = "failed to create typed patch object"
+
 // misfits are the ways in which API servers say that an object doesn't fit the schema of its kind. They answer 400 or 500, and name the
 // fields only in the message.
 var misfits = []struct {
@@ -19,7 +21,7 @@ var misfits = []struct {
 	// fields matches each path, and what is wrong with it unless the field is unknown.
 	fields *regexp.Regexp
 }{
-	{"failed to create typed patch object", regexp.MustCompile(`(?m)(?:\): |^\s+)\.(\S+): (.+)$`)},
+	{untypedPatch, regexp.MustCompile(`(?m)(?:\): |^\s+)\.(\S+): (.+)$`)},
 	{"strict decoding error", regexp.MustCompile(`unknown field "([^"]+)"()`)},
 }
 

@@ -81,6 +81,8 @@ type WriteOptions struct {
 	TakeOver bool
 	// Spared are fields that an Apply never takes from other managers, although desired lacks them. May be nil.
 	Spared *fieldpath.Set
+	// Warn gets the warnings of the API server. May be nil.
+	Warn func(text string)
 }
 
 // ListOptions say which objects a List reads, and who gets them.

@@ -14,10 +14,12 @@ import (
 // Managed fields name the API version in which they were written. Once a CRD has lost that version, an API server answers each apply
 // of the object with 500, and drops all managed fields at any other write.
 
+const removedVersion = "request to convert CR to an invalid group/version"
+
 // namesRemovedVersion recognises that answer, which has no reason of its own.
 func namesRemovedVersion(err error) bool {
 	status, isAnswered := answer(err)
-	return isAnswered && strings.Contains(status.Message, "request to convert CR to an invalid group/version")
+	return isAnswered && strings.Contains(status.Message, removedVersion)
 }
 
 // withoutRemovedVersions gives all managed fields the version of desired, if one of them has a version that is gone. The answer names
@@ -28,7 +30,7 @@ func (s *server) withoutRemovedVersions(ctx context.Context, at Object, desired,
 		return live, nil
 	}
 	_, refusal := s.serverSideApply(ctx, at, under(desired, live), WriteOptions{FieldManager: manager, DryRun: true})
-	if IsTransient(refusal) && !namesRemovedVersion(refusal) {
+	if IsTransient(refusal) {
 		return nil, refusal
 	}
 	if !namesRemovedVersion(refusal) {

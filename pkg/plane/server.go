@@ -103,9 +103,17 @@ func (s *server) write(ctx context.Context, request *rest.Request, object *unstr
 	if options.Strict {
 		request.Param("fieldValidation", metav1.FieldValidationStrict)
 	}
+	if options.Warn != nil {
+		request.WarningHandler(warnFunc(options.Warn))
+	}
 	written, err := s.send(ctx, request, body)
 	return written, asInvalid(object, err)
 }
+
+type warnFunc func(text string)
+
+// HandleWarningHeader implements rest.WarningHandler.
+func (warn warnFunc) HandleWarningHeader(_ int, _, text string) { warn(text) }
 
 // send makes a request about one object, and returns the object of the answer. A dynamic client does the same, but it parses each answer
 // several times, and there are ten answers for an instance with five children.
@@ -164,17 +172,20 @@ func (s *server) Delete(ctx context.Context, object Object, only DeleteOptions) 
 func (s *server) within(ctx context.Context, do func(context.Context) error) (err error) {
 	began := time.Now()
 	defer func() { observe(s.target, err, began) }()
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	if ctx.Err() != nil {
+		return s.judge(ctx, false, ctx.Err())
+	}
+	calling, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if s.target == v1alpha1.TargetConsumer { // nobody else uses the plane, but all share its shard
-		return reach(do(seats.InWindow(ctx)))
+		return s.judge(ctx, true, do(seats.InWindow(calling)))
 	}
-	leave, err := s.acquireSlot(ctx)
+	leave, err := s.acquireSlot(calling)
 	if err != nil {
-		return reach(err)
+		return s.judge(ctx, false, err)
 	}
 	defer leave()
-	return reach(do(ctx))
+	return s.judge(ctx, true, do(calling))
 }
 
 func (s *server) acquireSlot(ctx context.Context) (leave func(), err error) {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/klog/v2"
 
@@ -73,7 +72,7 @@ func (h *host) check(ctx context.Context, instance Instance, child Child, earlie
 	if err == nil {
 		return child.mainCause(ctx, at, found, earlier), true
 	}
-	if ctx.Err() != nil || plane.IsTransient(err) || apierrors.IsInternalError(err) {
+	if ctx.Err() != nil || plane.IsTransient(err) {
 		return Cause{}, false
 	}
 	h.report(ctx, instance, err)

@@ -16,6 +16,7 @@ import (
 var textReaders = map[string]string{
 	// Other servers and libraries that give nothing but text.
 	"internal/agent/instance:isOutdated":               "Kubernetes' store gives a failed precondition the reason of every other conflict",
+	"pkg/plane:isAboutObject":                          "an API server answers 500 without a reason for an object that it can't decode or store",
 	"pkg/engine/composite:isSecondary":                 "a rule in CEL says only in its text that it misses a value",
 	"pkg/engine/composite:lackingField":                "a cause has the rejected value, and the field that a rule misses, only in its text",
 	"pkg/message/advice:RefusedUser":                   "authorizers name the user only in their text",

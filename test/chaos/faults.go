@@ -51,6 +51,7 @@ func (r *run) victims() []victim {
 		{troubles("to the host", proxies.Host), connectionCalm, faultLasts},
 		{append(troubles("to etcd", proxies.Etcd), r.compaction()), connectionCalm, faultLasts},
 		{[]fault{r.rotation()}, serverCalm, faultLasts},
+		{r.webhookFaults(), serverCalm, webhookLasts},
 	}, r.shardedVictims()...)
 }
 

@@ -28,3 +28,15 @@ func TestWhyShowsEachAdvisoryConditionOfAReadyInstanceOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInstanceWithoutItsDataSaysSoOnceAndIsNotWaitedFor(t *testing.T) {
+	const loss = "reason: Recreated, message: the details"
+	g := graphWith(t, `status: {state: ACTIVE, conditions: [{type: Ready, status: "False", `+loss+`}, {type: DataRecreated, status: "True", `+loss+`}]}`, nil)
+	var out strings.Builder
+	if err := g.Explain(graph.Commands{}).Write(&out); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.HasSuffix(out.String(), "is not ready.\n\n  the details\n") {
+		t.Errorf("got %s", &out)
+	}
+}

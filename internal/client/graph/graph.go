@@ -114,7 +114,7 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 		if condition.Type == v1alpha1.ConditionSynced && engine.IsPipelineReason(condition.Reason) {
 			out.PipelineReason = condition.Reason
 		}
-		if reasons.IsNotice(condition) {
+		if reasons.IsNotice(condition) && condition.Message != out.Message {
 			out.notices += describeNotice(condition)
 		}
 		if condition.Type == v1alpha1.ConditionDataRecreated && condition.Reason == v1alpha1.ReasonRecreated {

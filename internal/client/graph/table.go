@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
@@ -160,7 +161,8 @@ func (t *Table) age(created *metav1.Time) string {
 // message is what a node waits for, in the blueprint's words, which are short; or else what is wrong with it.
 func (t *Table) message(node Node) string {
 	text := node.Message
-	if node.Health == Healthy || node.Health == Ignored && node.State != v1alpha1.StateOrphaned {
+	isNoteworthy := node.Reason == v1alpha1.ReasonKeptForWorkloads || engine.IsUnfitReason(node.Reason)
+	if (node.Health == Healthy && !isNoteworthy) || (node.Health == Ignored && node.State != v1alpha1.StateOrphaned) {
 		return ""
 	}
 	if !t.Wide {

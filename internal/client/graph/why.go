@@ -70,6 +70,10 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 		}
 		return out
 	}
+	if engine.IsUnfitReason(g.Instance.reason) {
+		out.Path, out.Advice = append(out.Path, Step{Message: g.Instance.Message}), commands.adviseOn(g, g.Instance.reason)
+		return out
+	}
 	causes := g.causes()
 	if len(causes) == 0 {
 		out.Path = append(out.Path, Step{Message: cmp.Or(g.Instance.Message, notSeenYet)})

@@ -137,7 +137,7 @@ func (c *Controller) removeObjects(ctx context.Context, run *v1alpha1.OperationR
 			continue
 		}
 		err := c.removeObject(ctx, run, write)
-		isLasting := !isOutage(err) && !apierrors.IsConflict(err) && !apierrors.IsInternalError(err)
+		isLasting := !isOutage(err) && !apierrors.IsConflict(err)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

@@ -21,6 +21,7 @@ type composition struct {
 		Mode             string  `json:"mode"`
 		Pipeline         []step  `json:"pipeline"`
 		SecretsNamespace string  `json:"writeConnectionSecretsToNamespace"`
+		DeletionPolicy   string  `json:"deletionPolicy"`
 
 		// Only Crossplane 1.x has these.
 		Environment environment       `json:"environment"`
@@ -38,8 +39,10 @@ type composition struct {
 }
 
 type step struct {
-	Step         string                `json:"step"`
-	FunctionRef  nameRef               `json:"functionRef"`
+	Step        string  `json:"step"`
+	FunctionRef nameRef `json:"functionRef"`
+	// Image takes the place of FunctionRef since Crossplane 2.5.
+	Image        string                `json:"function"`
 	Input        *runtime.RawExtension `json:"input"`
 	Credentials  []credential          `json:"credentials"`
 	Requirements struct {
@@ -57,6 +60,8 @@ type credential struct {
 	Name      string                    `json:"name"`
 	Source    string                    `json:"source"`
 	SecretRef *v1alpha1.SecretReference `json:"secretRef"`
+	// ResolvePolicy is Required or Optional.
+	ResolvePolicy string `json:"resolvePolicy"`
 }
 
 type requirement struct {
@@ -86,6 +91,7 @@ func readComposition(object *unstructured.Unstructured, all []*unstructured.Unst
 	for i := range c.Spec.Pipeline {
 		s := &c.Spec.Pipeline[i]
 		s.at = fmt.Sprintf("spec.pipeline[%d]", i)
+		s.nameImage(all)
 		if name := FunctionName(s.FunctionRef.Name); autoReadyName.MatchString(cmp.Or(ImageOf(name, all), name)) {
 			s.FunctionRef.Name = v1alpha1.FunctionAutoReady
 		}
@@ -111,6 +117,9 @@ func (c *composition) warn(at, message string) {
 func (c *composition) warnOfIgnored() {
 	if store := c.Spec.Store.Name; store != "" && store != "default" {
 		c.warn("spec.publishConnectionDetailsWithStoreConfigRef", "krop writes connection details only to a Secret: copy them to your store from there")
+	}
+	if c.Spec.DeletionPolicy == "Pipeline" {
+		c.warn("spec.deletionPolicy", "krop calls no function during a deletion: for a last step such as a backup, add a resource with beforeDeletion")
 	}
 	if len(c.Spec.Resources) > 0 && len(c.Spec.Pipeline) > 0 {
 		c.warn("spec.mode", "only one of resources and pipeline is imported, here for the mode "+cmp.Or(c.Spec.Mode, "Resources")+": remove the other")
@@ -185,6 +194,7 @@ func (b *builder) addCredentials(to *v1alpha1.PipelineStep, credentials []creden
 			Target: v1alpha1.TargetProvider, IncludeWhen: to.IncludeWhen,
 			ExternalRef: &v1alpha1.ExternalRef{
 				APIVersion: "v1", Kind: "Secret", Metadata: v1alpha1.ExternalRefMetadata{Namespace: c.SecretRef.Namespace, Name: c.SecretRef.Name},
+				Optional: c.ResolvePolicy == "Optional",
 			},
 		}))
 	}

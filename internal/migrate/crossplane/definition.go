@@ -113,7 +113,7 @@ var whyLost = map[string]string{
 const byRollout = "all instances get new revisions: control that with the blueprint's spec.rollout"
 
 // needsNothing matches fields whose loss leaves nothing to do. Crossplane ignores unknown keywords in a schema too.
-var needsNothing = regexp.MustCompile(`^spec\.(defaultCompositeDeletePolicy$|versions\[\d+]\.schema\.openAPIV3Schema\.)`)
+var needsNothing = regexp.MustCompile(`^spec\.(defaultCompositeDeletePolicy$|unusedRevisionHistoryLimit$|versions\[\d+]\.schema\.openAPIV3Schema\.)`)
 
 func (b *builder) loseFields(object *unstructured.Unstructured, paths []string) {
 	for _, path := range paths {

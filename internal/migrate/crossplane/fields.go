@@ -222,15 +222,13 @@ func (m *markerList) addDefault(schema *openAPI) {
 		}
 	case schema.XIntOrString && quotedInteger.Match(schema.Default.Raw): // the escape keeps it a string
 		digits := strings.Trim(string(schema.Default.Raw), `"`)
-		m.text("default", fmt.Sprintf(`\u%04x%s`, digits[0], digits[1:]))
+		m.plain("default", fmt.Sprintf(`"\u%04x%s"`, digits[0], digits[1:]))
 	case schema.Type == "" && !schema.XIntOrString:
 		m.text("default", compact(schema.Default.Raw))
-	case schema.Type != "string" && !schema.XIntOrString:
+	case schema.XIntOrString && schema.Default.Raw[0] != '"':
+		m.text("default", compact(schema.Default.Raw))
+	default:
 		m.plain("default", compact(schema.Default.Raw))
-	case string(schema.Default.Raw) == `""`:
-		m.plain("default", `""`)
-	default: // the compiler puts the marker's value between quotes, and reads that as JSON
-		m.text("default", strings.TrimSuffix(strings.TrimPrefix(compact(schema.Default.Raw), `"`), `"`))
 	}
 }
 

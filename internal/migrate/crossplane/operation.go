@@ -63,6 +63,8 @@ type OperationOptions struct {
 
 // operationBuilder makes one Operation of krop.
 type operationBuilder struct {
+	// inputs are all objects of the import.
+	inputs []*unstructured.Unstructured
 	OperationOptions
 	object *unstructured.Unstructured
 	spec   v1alpha1.OperationSpec
@@ -76,7 +78,7 @@ func Operations(objects []*unstructured.Unstructured, options OperationOptions) 
 		if !isOperation(object) || isRun(object) {
 			continue
 		}
-		b := &operationBuilder{OperationOptions: options, object: object}
+		b := &operationBuilder{inputs: objects, OperationOptions: options, object: object}
 		problem := b.convert()
 		if names.Has(object.GetName()) {
 			problem = fatal(object, "metadata.name", "an earlier operation has this name too: rename one, since both become an Operation")
@@ -127,6 +129,7 @@ func (b *operationBuilder) convert() *Note {
 	b.setTrigger(from)
 	b.setLimits(from, ptr.Deref(work.RetryLimit, defaultAttempts))
 	for i, s := range work.Pipeline {
+		s.nameImage(b.inputs)
 		b.addStep(fmt.Sprintf("%s.pipeline[%d]", at, i), s)
 	}
 	for _, gvk := range b.Produces {

@@ -31,6 +31,9 @@ func (b *operationBuilder) addStep(at string, from step) {
 		if c.SecretRef == nil || c.Source == "None" {
 			continue
 		}
+		if c.ResolvePolicy == "Optional" {
+			b.note(at+".credentials", "the credentials of an Operation are required: create the Secret "+c.SecretRef.Name+", or remove the credential")
+		}
 		secret := v1alpha1.OperationObjects{OperationKind: entryOf(corev1.SchemeGroupVersion.WithKind("Secret")), Name: c.SecretRef.Name}
 		secret.Target, secret.Namespace = v1alpha1.TargetProvider, c.SecretRef.Namespace
 		to.Credentials = with(to.Credentials, c.Name, b.addRead(identifier(c.Name, "credential")+"Secret", secret))

@@ -1,10 +1,12 @@
 package namespacesetup
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -17,7 +19,9 @@ type content struct {
 	reservedObjects map[v1alpha1.ObjectKey]engine.Child
 }
 
-func (s *content) isEmpty() bool { return len(s.labels)+len(s.objects) == 0 }
+func hasSetup(program *engine.Program) bool {
+	return program.UsesHost() && len(program.NamespaceLabels)+len(program.NamespaceObjects) > 0
+}
 
 func (s *content) hashOfNames() string {
 	names := slices.Collect(maps.Keys(s.labels))
@@ -28,23 +32,29 @@ func (s *content) hashOfNames() string {
 	return engine.HashOf(names)
 }
 
-// contentOf must be the same for all instances in a namespace, or they would overwrite each other. So only current revisions count, and
-// of two blueprints the first by name.
-func contentOf(own *engine.Program, host v1alpha1.HostKey, blueprints Blueprints) *content {
+// contentOf must be the same for all instances in a namespace, or they would overwrite each other. So of each blueprint, the newest
+// revision among those instances counts, and of two blueprints the first by name.
+func contentOf(of pass.Instance, namespace string, blueprints Blueprints) *content {
+	own, host := of.Program, of.HostKey()
+	place := Place{Consumer: of.Consumer, Host: host.Name, Name: namespace, Asker: of.Object.GetUID()}
 	if !own.UsesHost() {
 		return &content{}
+	}
+	// The preview of an edit has no revision.
+	if newest := blueprints.NewestIn(own.Export, place); newest != nil && own.Revision != 0 && newest.Revision > own.Revision {
+		own = newest
 	}
 	s := &content{
 		labels: map[string]string{}, reservedLabels: map[string]string{}, reservedObjects: map[v1alpha1.ObjectKey]engine.Child{},
 	}
 	for _, program := range slices.Backward(append(blueprints.Siblings(own.Export), own)) {
 		switch {
-		case program.Export == own.Export && program.Revision > own.Revision:
-			own = program
 		case program.Export == own.Export:
 			program = own
 		case host.Name != "" && !slices.Contains(program.Hosts, host.Name): // any blueprint may still have instances on the administrator's host
 			continue
+		case program.Isolates:
+			program = cmp.Or(blueprints.NewestIn(program.Export, place), program)
 		}
 		maps.Copy(s.reservedLabels, program.NamespaceLabels)
 		for _, object := range program.NamespaceObjects {

@@ -62,7 +62,7 @@ func (s *Setup) ensureRestored(ctx context.Context, of pass.Instance, name strin
 
 // unlessDenied only logs a missing right that the blueprint does not need.
 func (s *Setup) unlessDenied(ctx context.Context, of pass.Instance, err error) error {
-	if _, isDenied := plane.DeniedBy(err); !isDenied || !s.wanted(of).isEmpty() {
+	if _, isDenied := plane.DeniedBy(err); !isDenied || !s.IsEmpty(of) {
 		return err
 	}
 	log := of.Logger(ctx)

@@ -48,8 +48,8 @@ type checkedNamespace struct {
 
 // refreshSetup is Write, unless the check of an earlier pass still counts.
 func (s *Setup) refreshSetup(ctx context.Context, of pass.Instance, name string) error {
-	last := checkedNamespace{of.HostKey(), name, s.wanted(of).hashOfNames()}
-	hash := engine.HashOf(s.wanted(of).labels) + engine.HashOf(s.wanted(of).objects)
+	last := checkedNamespace{of.HostKey(), name, s.wanted(of, name).hashOfNames()}
+	hash := engine.HashOf(s.wanted(of, name).labels) + engine.HashOf(s.wanted(of, name).objects)
 	found, _ := s.recent.checks.Get(last)
 	if known, _ := found.(check); known.hash == hash && time.Since(known.at) < cmp.Or(of.SetupAge, setupMemory) {
 		return nil

@@ -6,7 +6,9 @@ import (
 	"context"
 	"sync"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose/pass"
@@ -18,6 +20,16 @@ import (
 type Blueprints interface {
 	// Siblings are the current revisions of all blueprints in the export's workspace, in the order of their names.
 	Siblings(export v1alpha1.ExportKey) []*engine.Program
+	// NewestIn is the newest revision among the other instances of an export that use a namespace; nil if there are none.
+	NewestIn(export v1alpha1.ExportKey, namespace Place) *engine.Program
+}
+
+// Place is a consumer's isolated namespace on a host.
+type Place struct {
+	Consumer   logicalcluster.Name
+	Host, Name string
+	// Asker is the instance whose pass asks. It may be about to get another revision.
+	Asker types.UID
 }
 
 // Setup serves one pass of one instance. Its methods need the instance's host, so they must follow the first plan. Safe for concurrent use.
@@ -26,8 +38,8 @@ type Setup struct {
 	blueprints Blueprints
 	recent     *Recent
 
-	once    sync.Once
-	content *content
+	// contents has the *content of each namespace.
+	contents sync.Map
 
 	mutex sync.Mutex
 	// done has the result for each namespace that this pass has set up.
@@ -39,13 +51,16 @@ func New(planes plane.Planes, blueprints Blueprints, recent *Recent) *Setup {
 	return &Setup{planes: planes, blueprints: blueprints, recent: recent, done: map[string]error{}}
 }
 
-func (s *Setup) wanted(of pass.Instance) *content {
-	s.once.Do(func() { s.content = contentOf(of.Program, of.HostKey(), s.blueprints) })
-	return s.content
+func (s *Setup) wanted(of pass.Instance, namespace string) *content {
+	known, isKnown := s.contents.Load(namespace)
+	if !isKnown {
+		known, _ = s.contents.LoadOrStore(namespace, contentOf(of, namespace, s.blueprints))
+	}
+	return known.(*content)
 }
 
-// IsEmpty says whether the blueprint gives its namespaces neither labels nor objects.
-func (s *Setup) IsEmpty(of pass.Instance) bool { return s.wanted(of).isEmpty() }
+// IsEmpty says whether the instance's revision gives its namespaces neither labels nor objects.
+func (s *Setup) IsEmpty(of pass.Instance) bool { return !hasSetup(of.Program) }
 
 // NamespaceOf is the isolated namespace that a child is, or is in; empty if there is none.
 func NamespaceOf(child v1alpha1.ObjectKey) string {
@@ -68,11 +83,11 @@ func (s *Setup) Protect(of pass.Instance, plan *engine.Plan) (colliding []v1alph
 			}
 			name := child.Key
 			name.Namespace = ""
-			if _, isReserved := s.wanted(of).reservedObjects[name]; isReserved && child.Observed == nil {
+			if _, isReserved := s.wanted(of, NamespaceOf(child.Key)).reservedObjects[name]; isReserved && child.Observed == nil {
 				colliding = append(colliding, child.Key)
 			}
 			if name.GroupResource == pass.Namespaces {
-				child.Object.SetLabels(s.wanted(of).overriding(child.Object.GetLabels()))
+				child.Object.SetLabels(s.wanted(of, child.Key.Name).overriding(child.Object.GetLabels()))
 			}
 		}
 	}
@@ -103,7 +118,7 @@ func (s *Setup) CheckNames(ctx context.Context, of pass.Instance, namespace stri
 	if err != nil {
 		return err
 	}
-	for _, object := range s.wanted(of).objects {
+	for _, object := range s.wanted(of, namespace).objects {
 		gvr := object.Key.GroupResource.WithVersion(object.Object.GroupVersionKind().Version)
 		live, err := at.Get(ctx, plane.Object{GVR: gvr, Namespace: namespace, Name: object.Key.Name})
 		if err == nil {

@@ -3,6 +3,7 @@ package namespacesetup
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -44,6 +45,8 @@ func (h *emptyHost) OnHost(v1alpha1.HostKey) plane.Planes { return h }
 type noSiblings struct{}
 
 func (noSiblings) Siblings(v1alpha1.ExportKey) []*engine.Program { return nil }
+
+func (noSiblings) NewestIn(v1alpha1.ExportKey, Place) *engine.Program { return nil }
 
 func isolatedInstance(hasQuota bool) pass.Instance {
 	program := &engine.Program{Isolates: true, Nodes: []engine.Node{{Target: v1alpha1.TargetHost}}}
@@ -118,4 +121,30 @@ func TestOnlyAPassForAChangeReliesOnAnOldCheck(t *testing.T) {
 			t.Errorf("checked at first: %t, later: %t, in the resync: %t, after an edit: %t", first, later, resync, edited)
 		}
 	})
+}
+
+// neighbours has the current revision of one blueprint, and the newest one among the instances of a namespace.
+type neighbours struct{ current, newest *engine.Program }
+
+func (n neighbours) Siblings(v1alpha1.ExportKey) []*engine.Program {
+	return []*engine.Program{n.current}
+}
+
+func (n neighbours) NewestIn(v1alpha1.ExportKey, Place) *engine.Program { return n.newest }
+
+func TestANamespaceFollowsTheNewestRevisionAmongItsInstances(t *testing.T) {
+	revision := func(number int64) *engine.Program {
+		program := isolatedInstance(false).Program
+		program.Revision, program.NamespaceLabels = number, map[string]string{"revision": strconv.FormatInt(number, 10)}
+		return program
+	}
+	of := isolatedInstance(false)
+	of.Program = revision(2)
+	for want, others := range map[string][]*engine.Program{"2": {nil, revision(1)}, "3": {revision(3)}} {
+		for _, newest := range others {
+			if got := contentOf(of, "shop", neighbours{revision(4), newest}).labels["revision"]; got != want {
+				t.Errorf("beside %+v, the namespace follows revision %s, want %s", newest, got, want)
+			}
+		}
+	}
 }

@@ -30,15 +30,15 @@ func (s *Setup) writeSetup(ctx context.Context, of pass.Instance, name string) e
 	if err != nil {
 		return err
 	}
-	if isInPlace(ctx, at, name, of.Isolation().Labels(), s.wanted(of)) {
+	if isInPlace(ctx, at, name, of.Isolation().Labels(), s.wanted(of, name)) {
 		return nil
 	}
 	if err := s.ensureIsolated(ctx, of, name); err != nil {
 		return err
 	}
-	first := labelNamespace(ctx, at, name, s.wanted(of).labels)
+	first := labelNamespace(ctx, at, name, s.wanted(of, name).labels)
 	isRace := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
-	for _, object := range s.wanted(of).objects {
+	for _, object := range s.wanted(of, name).objects {
 		if err := retry.OnError(retry.DefaultRetry, isRace, func() error { return writeNamespaceObject(ctx, at, name, object) }); err != nil {
 			first = cmp.Or(first, fmt.Errorf("%s %s/%s: %w", object.Object.GetKind(), name, object.Key.Name, err))
 		}

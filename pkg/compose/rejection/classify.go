@@ -110,6 +110,8 @@ func problemOf(of pass.Instance, f Finding) *Problem {
 		return nameTaken(v1alpha1.NameReserved, f.Err.Error())
 	case errors.Is(f.Err, ErrOvertaken):
 		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonNotWritten, ErrOvertaken.Error())
+	case errors.Is(f.Err, plane.ErrOutOfTime):
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonNotWritten, "the time ended before krop could check it, since "+placeOf(of, f.Key.Target)+" is slow")
 	case errors.As(f.Err, &reference) && plane.IsTransient(reference):
 		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonPlaneUnavailable, reference.Status().Message)
 	case errors.As(f.Err, &reference):
@@ -138,6 +140,10 @@ func problemOf(of pass.Instance, f Finding) *Problem {
 		return quoted(answer.Status())
 	case errors.As(f.Err, &answer) && !plane.IsTransient(f.Err):
 		return ofSharedPlane(of, f.Key.Target, answer.Status())
+	case errors.As(f.Err, &answer) && !errors.Is(f.Err, plane.ErrNotReachable):
+		p := ofSharedPlane(of, f.Key.Target, answer.Status())
+		p.Code, p.Reason = http.StatusServiceUnavailable, v1alpha1.ReasonPlaneUnavailable
+		return p
 	default:
 		// What failed on the way says where krop's servers are, which is for logs only.
 		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonPlaneUnavailable, placeOf(of, f.Key.Target)+" can't be reached now")

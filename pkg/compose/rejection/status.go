@@ -82,8 +82,8 @@ func isOutage(f Finding) bool {
 	isFunctionDown := engine.IsUnavailable(f.Err) && !errors.As(f.Err, new(*budget.Over))
 	// kcp has just forwarded the request, so it is probably busy and not down.
 	isInKcp := f.Key.Target == v1alpha1.TargetConsumer || f.Key.Target == v1alpha1.TargetProvider
-	hangs := plane.TimedOut(f.Err) && !isInKcp
-	return isHostDown || isFunctionDown || hangs
+	isHostInTrouble := (plane.TimedOut(f.Err) || apierrors.IsInternalError(f.Err)) && !isInKcp
+	return isHostDown || isFunctionDown || isHostInTrouble
 }
 
 func newStatus(of pass.Instance, code int32, causes []metav1.StatusCause) *apierrors.StatusError {

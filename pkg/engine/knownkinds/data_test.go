@@ -14,7 +14,7 @@ func TestWhatEachRowSaysOfData(t *testing.T) {
 			"Cluster.v1.postgresql.cnpg.io", "Database.v1.postgresql.cnpg.io", "HelmRelease.v2.helm.toolkit.fluxcd.io", "KafkaTopic.v1.kafka.strimzi.io",
 			"RabbitmqCluster.v1beta1.rabbitmq.com", "Queue.v1beta1.rabbitmq.com", "Bucket.v1alpha1.s3.services.k8s.aws", "Workspace.v1alpha1.tenancy.kcp.io",
 			"SQLInstance.v1beta1.sql.cnrm.cloud.google.com", "StorageAccount.v1api20230101.storage.azure.com", managed,
-			"DatabaseRole.v1.postgresql.cnpg.io",
+			"DatabaseRole.v1.postgresql.cnpg.io", "KafkaNodePool.v1.kafka.strimzi.io",
 		},
 		"none": {
 			"Certificate.v1.cert-manager.io", "Alert.v1beta3.notification.toolkit.fluxcd.io", "HTTPRoute.v1.gateway.networking.k8s.io",

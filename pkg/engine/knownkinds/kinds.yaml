@@ -24,9 +24,10 @@
   kinds: [Database]
   data: {held: [Database]}
   readiness: &appliedInPostgres
-    # On a replica cluster, the operator leaves applied unset, and says in the message that it waits for a promotion.
+    # On a replica cluster, the operator leaves applied unset, and says in the message that it waits for a promotion. Other
+    # messages say that the object does not exist yet.
     checks:
-    - rule: status.?applied.orValue(has(status.message))
+    - rule: status.?applied.orValue(status.?message.orValue("").contains("to become primary"))
       otherwise: the operator has not applied it
   unique:
     names:
@@ -200,6 +201,17 @@
     deletedWhen: metadata.?annotations[?"strimzi.io/pause-reconciliation"].orValue("") != "true"
     keptBy: {field: 'metadata.annotations["strimzi.io/managed"]', value: "false"}
 
+- name: Strimzi node pools
+  source: https://github.com/strimzi/strimzi-kafka-operator/blob/main/cluster-operator/src/main/java/io/strimzi/operator/cluster/model/KafkaPool.java
+  group: kafka.strimzi.io
+  kinds: [KafkaNodePool]
+  data: {held: [KafkaNodePool]}
+  readiness:
+    # Its conditions are only warnings. The Kafka says whether the nodes run.
+    checks:
+    - rule: has(status.replicas)
+      otherwise: no Kafka has taken its nodes yet
+
 - name: RabbitMQ clusters
   source: https://github.com/rabbitmq/cluster-operator/tree/main/internal/status
   group: rabbitmq.com
@@ -250,7 +262,7 @@
 - name: Gateway API gateways
   source: https://github.com/kubernetes-sigs/gateway-api/blob/main/apis/v1/gateway_types.go
   group: gateway.networking.k8s.io
-  kinds: [Gateway]
+  kinds: [Gateway, ListenerSet]
   readiness:
     conditions: [Programmed]
     troubles: [Accepted=False]
@@ -263,7 +275,8 @@
   readiness:
     conditionsIn: parents
     conditions: [Accepted]
-    troubles: [ResolvedRefs=False]
+    # With PartiallyInvalid, the gateway has dropped a rule, or serves an earlier state of the route.
+    troubles: [ResolvedRefs=False, PartiallyInvalid=True]
   unique:
     names:
     - kinds: [GRPCRoute, HTTPRoute, TLSRoute]
@@ -330,6 +343,7 @@
   data: {held: ["*"]}
   readiness:
     conditions: [Ready]
+    suspendedWhen: metadata.annotations["cnrm.cloud.google.com/actuation-mode"] == "Paused"
   unique:
     names:
     - {kinds: [StorageBucket], fields: [spec.resourceID, metadata.name], across: [project, location], ofData: true}

@@ -18,7 +18,7 @@ import (
 
 // checkFieldType compares the type of an expression with that of its field: first by name, then by structure.
 func (x *checker) checkFieldType(e *checked, expected *cel.Type) {
-	if expected.IsAssignableType(e.output) {
+	if expected.IsAssignableType(e.output) || givesMapsForObjects(e.output, expected) {
 		return
 	}
 	if compatible, err := krocel.AreTypesStructurallyCompatible(e.output, expected, x.provider); !compatible {
@@ -28,6 +28,19 @@ func (x *checker) checkFieldType(e *checked, expected *cel.Type) {
 		}
 		x.rejectExpression(e, message)
 	}
+}
+
+// givesMapsForObjects says whether an expression builds objects from maps of maps or lists. kro wants each value to fit every field of
+// the object, also those that the map lacks. shapeCheck compares them key by key.
+func givesMapsForObjects(output, expected *cel.Type) bool {
+	if output.Kind() == cel.ListKind && expected.Kind() == cel.ListKind {
+		return givesMapsForObjects(output.Parameters()[0], expected.Parameters()[0])
+	}
+	if output.Kind() != cel.MapKind || expected.Kind() != cel.StructKind {
+		return false
+	}
+	key, value := output.Parameters()[0].Kind(), output.Parameters()[1].Kind()
+	return key == cel.StringKind && (value == cel.MapKind || value == cel.ListKind)
 }
 
 // expectedType returns the type of a field of the resource; dyn if its kind has no schema for it.

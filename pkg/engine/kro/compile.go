@@ -149,7 +149,7 @@ func newCompilation(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas
 // found too.
 func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	written := c.spec
-	if !c.checkSize() || !c.expandVariables() {
+	if !c.checkSize() || !c.checkQuotes() || !c.expandVariables() {
 		return nil
 	}
 	c.checkStructure()
@@ -227,6 +227,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Schema:        c.spec.Schema,
 		Expanded:      c.expandedResources(),
 		MetadataReads: graph.metadataReads(),
+		RenewedBy:     graph.renewedBy(),
 
 		DefaultInstance:  cmp.Or(c.spec.DefaultInstance, &v1alpha1.DefaultInstance{}).Name,
 		SelectsHost:      graph.host != nil,

@@ -23,6 +23,7 @@ var kroConditions = map[string]string{
 	"InstanceManaged": v1alpha1.ConditionSynced,
 	"GraphResolved":   v1alpha1.ConditionSynced,
 	"ResourcesReady":  v1alpha1.ConditionReady,
+	"WatchesHealthy":  v1alpha1.ConditionSynced,
 }
 
 // Conditions implements engine.Evaluation.

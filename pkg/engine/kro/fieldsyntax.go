@@ -40,7 +40,7 @@ func carriedFields(fields map[string]any) map[string]any {
 			value = carriedFields(v)
 		case string:
 			if typeText, markers, found := strings.Cut(v, "|"); found {
-				value = typeText + "|" + carried(markers)
+				value = typeText + "|" + carried(withWrappedDefault(markers))
 			}
 		}
 		out[name] = value
@@ -54,6 +54,8 @@ func toOpenAPI(fields, custom map[string]any) (*apiextensionsv1.JSONSchemaProps,
 	if err != nil {
 		return nil, err
 	}
+	object = object.DeepCopy() // fields of one type share its schema
+	eachSchema(object, unwrapDefault)
 	eachSchema(object, func(schema *apiextensionsv1.JSONSchemaProps) { err = errors.Join(err, applyCarried(schema)) })
 	if err != nil {
 		return nil, fmt.Errorf("markers: %w", err)

@@ -136,6 +136,19 @@ func (x *checker) seededSecrets(graph *compiledGraph, spec *apiextensionsv1.JSON
 	return warnings
 }
 
+// renewedBy is engine.Program.RenewedBy.
+func (g *compiledGraph) renewedBy() (fields []string) {
+	for _, n := range g.nodes {
+		for _, r := range n.renewals {
+			if r.expression != nil {
+				fields = append(fields, r.expression.instanceFields(n)...)
+			}
+		}
+	}
+	slices.Sort(fields)
+	return slices.Compact(fields)
+}
+
 // renderGenerated evaluates each renewOn, and adds the generated keys to a rendered Secret.
 func (ev *evaluation) renderGenerated(n *node, scope *scope, secret *unstructured.Unstructured) error {
 	if len(n.Generated) == 0 {

@@ -25,6 +25,7 @@ func (g *compiledGraph) traitsOf(id v1alpha1.NodeID) (traits engine.Traits) {
 		return traits
 	}
 	traits.OpenNames, traits.MayBeAbsent, traits.Reads = n.openNames, n.mayBeAbsent, n.readNodes
+	traits.IsConditional = len(n.include) > 0
 	traits.ReadsGeneration = slices.ContainsFunc(n.ready, func(condition *expression) bool {
 		return strings.Contains(condition.source, v1alpha1.FieldObservedGeneration)
 	})

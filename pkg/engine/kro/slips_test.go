@@ -91,18 +91,15 @@ func TestAValueOfTheWrongShapeIsAWarning(t *testing.T) {
 }
 
 func TestAnUnfinishedExpressionIsAWarning(t *testing.T) {
-	const unclosed, helm = "a ${ is not closed", "does not evaluate Helm's templates"
+	const helm = "does not evaluate Helm's templates"
 	for value, want := range map[string]string{
-		"${schema.spec.image":                       `containers[0].image: resource "web": this is plain text, since ` + unclosed,
-		"${string(db.spec.clusterIP)":               unclosed,
-		"${schema.metadata.name}:${schema.spec.tag": unclosed,
-		"schema.spec.image":                         "write ${schema.spec.image}",
-		"$(schema.spec.image)":                      "write ${schema.spec.image}",
-		"{{ schema.metadata.name }}-web":            "write ${schema.metadata.name}",
-		"db.spec.clusterIP":                         "write ${db.spec.clusterIP}",
-		"{{ .Values.image }}":                       helm,
-		"{{.Release.Name}}-web":                     helm,
-		"{{- toYaml $.Values.image }}":              helm,
+		"schema.spec.image":              "write ${schema.spec.image}",
+		"$(schema.spec.image)":           "write ${schema.spec.image}",
+		"{{ schema.metadata.name }}-web": "write ${schema.metadata.name}",
+		"db.spec.clusterIP":              "write ${db.spec.clusterIP}",
+		"{{ .Values.image }}":            helm,
+		"{{.Release.Name}}-web":          helm,
+		"{{- toYaml $.Values.image }}":   helm,
 
 		"${schema.spec.image}":                    "",
 		`${"${schema.spec.image}"}`:               "",
@@ -121,7 +118,7 @@ func TestAnUnfinishedExpressionIsAWarning(t *testing.T) {
 }
 
 func TestScriptsAndFilesMayLookLikeExpressions(t *testing.T) {
-	for _, value := range []string{"${schema.spec.image", "schema.spec.image", "{{ .Values.image }}"} {
+	for _, value := range []string{"schema.spec.image", "{{ .Values.image }}"} {
 		wantWarning(t, inContainer("args: ['"+value+"']"), "")
 		wantWarning(t, inContainer("env:\n- name: FILE\n  value: |\n    "+value), "")
 		wantWarning(t, "apiVersion: v1\nkind: ConfigMap\ndata: {file: '"+value+"'}", "")
@@ -141,7 +138,6 @@ func TestOtherProgramsMayEvaluateHelmsTemplates(t *testing.T) {
 		}
 	}
 	wantWarning(t, inContainer("envFrom: [{open: '{{ .Values.image }}'}]"), "")
-	wantWarning(t, inContainer("envFrom: [{open: '${schema.spec.image'}]"), "is not closed")
 }
 
 func TestSlipWarningsAreLimited(t *testing.T) {

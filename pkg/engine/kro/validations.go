@@ -8,6 +8,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/utils/ptr"
 )
 
 func validationsPath() *field.Path { return field.NewPath("spec", "schema", "validations") }
@@ -36,6 +37,9 @@ func (c *compilation) checkValidations() []fieldRule {
 	return rules
 }
 
+// requiresSpec is the rule for an API whose instances need a spec, although an empty one is valid.
+var requiresSpec = fieldRule{Rule: "true", Reason: new(apiextensionsv1.FieldValueRequired)}
+
 // ensureSpec keeps an instance without a spec from escaping the rules on it. It gets the defaults if these are valid, and is rejected
 // otherwise.
 func ensureSpec(defined *apiextensionsv1.CustomResourceDefinitionVersion) {
@@ -44,7 +48,7 @@ func ensureSpec(defined *apiextensionsv1.CustomResourceDefinitionVersion) {
 	spec.Default = &apiextensionsv1.JSON{Raw: []byte("{}")}
 	completeObjectDefault(&spec)
 	root.Properties["spec"] = spec
-	if structural := structuralSpec(defined); structural != nil {
+	if structural := structuralSpec(defined); structural != nil && !slices.ContainsFunc(spec.XValidations, isRequiresSpec) {
 		if errs, err := defaulting.ValidateDefaults(context.Background(), field.NewPath("spec"), structural, false, false); err == nil && len(errs) == 0 {
 			return
 		}
@@ -53,6 +57,10 @@ func ensureSpec(defined *apiextensionsv1.CustomResourceDefinitionVersion) {
 	if root.Properties["spec"] = spec; !slices.Contains(root.Required, "spec") {
 		root.Required = append(root.Required, "spec")
 	}
+}
+
+func isRequiresSpec(rule fieldRule) bool {
+	return rule.Rule == requiresSpec.Rule && ptr.Equal(rule.Reason, requiresSpec.Reason)
 }
 
 // validationAt returns the entry of validations that a field of the definition is made from; nil if there is none.

@@ -22,6 +22,8 @@ func route(parents ...string) string {
 	return "spec: {parentRefs: [{name: a}]}, status: {parents: [{" + strings.Join(parents, "}, {") + "}]}"
 }
 
+const awaitsPromotion = "status: {message: waiting for the cluster to become primary}"
+
 // knownCases has the fields of objects, by their kind and their level.
 var knownCases = map[string]map[Level][]string{
 	"postgresql.cnpg.io/v1 Cluster": {
@@ -35,10 +37,13 @@ var knownCases = map[string]map[Level][]string{
 		},
 	},
 	"postgresql.cnpg.io/v1 Database": {
-		Ready:    {"status: {applied: true, observedGeneration: 2}", "status: {message: a replica}"},
-		NotReady: {"", "status: {}", "status: {applied: false, message: no owner}", "status: {applied: true, observedGeneration: 1}"},
+		Ready: {"status: {applied: true, observedGeneration: 2}", awaitsPromotion},
+		NotReady: {
+			"", "status: {}", "status: {applied: false, message: no owner}", "status: {applied: true, observedGeneration: 1}",
+			"status: {message: the cluster has no primary yet}",
+		},
 	},
-	"postgresql.cnpg.io/v1 DatabaseRole": {Ready: {"status: {applied: true}", "status: {message: a replica}"}, NotReady: {"", "status: {applied: false, message: taken}"}},
+	"postgresql.cnpg.io/v1 DatabaseRole": {Ready: {"status: {applied: true}", awaitsPromotion}, NotReady: {"", "status: {applied: false, message: taken}"}},
 	"postgresql.cnpg.io/v1 Publication":  {Ready: {"status: {applied: true}"}, NotReady: {"", "status: {applied: false}"}},
 	"postgresql.cnpg.io/v1 Subscription": {Ready: {"status: {applied: true}"}, NotReady: {"", "status: {applied: false}"}},
 	"cert-manager.io/v1 Certificate":     {Ready: {isReady, statusWith("Ready=True", "Issuing=True")}, NotReady: {"", wasReady, statusWith("Issuing=True")}},
@@ -52,6 +57,8 @@ var knownCases = map[string]map[Level][]string{
 	"kafka.strimzi.io/v1 KafkaUser": {
 		Ready: {statusWith("Warning=True", "Ready=True")}, NotReady: {"", statusWith("NotReady=True")}, Unchecked: {statusWith("ReconciliationPaused=True"), statusWith("Unmanaged=True")},
 	},
+	"kafka.strimzi.io/v1 KafkaNodePool":        {Ready: {"status: {replicas: 3}"}, NotReady: {""}},
+	"gateway.networking.k8s.io/v1 ListenerSet": {Ready: {statusWith("Accepted=True", "Programmed=True")}, NotReady: {statusWith("Accepted=False")}},
 	"rabbitmq.com/v1beta1 RabbitmqCluster": {
 		Ready: {
 			statusWith("AllReplicasReady=True", "ClusterAvailable=True", "NoWarnings=False"),
@@ -78,6 +85,7 @@ var knownCases = map[string]map[Level][]string{
 		NotReady: {
 			route(), route(conditions("Accepted=True", "ResolvedRefs=False")), route(conditions("Accepted=True, observedGeneration: 1")),
 			route(conditions("Accepted=True"), conditions("Accepted=False")), "",
+			route(conditions("Accepted=True", "ResolvedRefs=True", "PartiallyInvalid=True")),
 		},
 	},
 	"s3.services.k8s.aws/v1alpha1 Bucket": {
@@ -101,7 +109,6 @@ var knownCases = map[string]map[Level][]string{
 	"core.cnrm.cloud.google.com/v1beta1 ConfigConnectorContext": {Unchecked: {""}},
 	"karpenter.azure.com/v1beta1 AKSNodeClass":                  {Unchecked: {""}},
 	"services.k8s.aws/v1alpha1 FieldExport":                     {Unchecked: {""}},
-	"kafka.strimzi.io/v1 KafkaNodePool":                         {Unchecked: {""}},
 
 	"customize.core.cnrm.cloud.google.com/v1beta1 ControllerResource": {Unchecked: {""}},
 }

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // StatusFor is the state of a rollout as it applies to one instance. If its present revision has broken the instance, it waits for
@@ -39,7 +40,8 @@ func isBrokenByRevision(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Co
 		return true
 	case HasUnfinishedRevision(rollout, composition):
 		isUnfinished := previous.Stability != nil && (previous.Stability.RollingOut != "" || previous.Stability.Refused != "")
-		return ready.Status != metav1.ConditionTrue || isUnfinished
+		isUnready := ready.Status != metav1.ConditionTrue && !engine.IsUnfitReason(ready.Reason)
+		return isUnready || isUnfinished
 	default:
 		// A completed revision has worked once. A Pod that restarts during this rollout must not expose its instance to an untried one.
 		return hasUnreadyChild(composition) && rollout.StartTime != nil && !rollout.StartTime.Before(&ready.LastTransitionTime)

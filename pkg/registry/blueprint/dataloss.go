@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
 
@@ -18,6 +20,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 	"go.opendefense.cloud/krop/pkg/engine/consent"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -67,15 +70,42 @@ func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructur
 	if w.dryRun {
 		w.unlock() // nothing is written, so that nobody has to wait for the answer
 	}
+	examined, warnings := candidates, sets.New[string]()
 	if !w.dryRun || registry.OnlyChecks(ctx) {
-		candidates = slices.DeleteFunc(candidates, func(each candidate) bool { return len(each.atStake()) == 0 })
+		examined = slices.DeleteFunc(slices.Clone(candidates), func(each candidate) bool { return len(each.atStake()) == 0 })
 	}
-	p.run(ctx, candidates, sum.add)
+	p.run(ctx, examined, func(e effect) {
+		sum.add(e)
+		warnings.Insert(e.warnings...)
+	})
+	if len(examined) == 0 {
+		warnings.Insert(p.sampleWarnings(ctx, candidates)...)
+	}
+	for _, text := range sets.List(warnings)[:min(len(warnings), maxPlaneWarnings)] {
+		warning.AddWarning(ctx, "", quote.Printable(text))
+	}
 	if w.dryRun {
 		w.changes = sum.result()
 		w.changes.Awaiting, _, w.changes.Claims = w.Consumers.Awaited(edited.Export, claimscope.Needs(edited))
 	}
 	return w.checkData(ctx, after, sum)
+}
+
+const (
+	// maxPlaneWarnings keeps the answer short if each instance gets its own.
+	maxPlaneWarnings = 10
+	// sampleTime is how long an edit that risks no data waits for warnings. It may be the repair for a host in trouble.
+	sampleTime = 3 * time.Second
+)
+
+// sampleWarnings dry-runs one instance, if the blueprint has children on a host.
+func (p *preview) sampleWarnings(ctx context.Context, candidates []candidate) []string {
+	if len(candidates) == 0 || !p.edited.UsesHost() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, sampleTime)
+	defer cancel()
+	return p.effect(ctx, candidates[0]).warnings
 }
 
 // unserved is the storage of a blueprint that doesn't compile any more; nil if it has none. It fails if the blueprint is still being loaded.

@@ -15,6 +15,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -56,7 +57,12 @@ func (h hostCheck) checkSetup(ctx context.Context) (errs field.ErrorList) {
 func (h hostCheck) dryRun(ctx context.Context, path *field.Path, resource schema.GroupResource, sample *unstructured.Unstructured) field.ErrorList {
 	at, err := h.planes.For(ctx, v1alpha1.TargetHost, h.program.Export, "")
 	if err == nil {
-		_, err = at.Create(ctx, resource.WithVersion(sample.GroupVersionKind().Version), sample, plane.WriteOptions{FieldManager: "krop", DryRun: true, Strict: true})
+		_, err = at.Create(ctx, resource.WithVersion(sample.GroupVersionKind().Version), sample, plane.WriteOptions{
+			FieldManager: "krop", DryRun: true, Strict: true,
+			Warn: func(text string) {
+				warning.AddWarning(ctx, "", quote.Printable(fmt.Sprintf("%s: the host plane warns: %s", path, text)))
+			},
+		})
 	}
 	switch _, isDenied := plane.DeniedBy(err); {
 	case err == nil, isDenied, apierrors.IsAlreadyExists(err):

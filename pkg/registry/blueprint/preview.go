@@ -126,6 +126,8 @@ type effect struct {
 	renamed map[string]*nameguard.Rename
 	// lostStatus names the fields of the status that would have no value any more.
 	lostStatus []string
+	// warnings are those of the host and of the provider's workspace.
+	warnings []string
 	// exact are the children outside of the consumer's workspace whose names krop doesn't make unique.
 	exact []v1alpha1.ObjectKey
 	// host is the instance's Host with the edit.
@@ -214,6 +216,7 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	}
 	if err == nil {
 		out.changes, out.lostStatus = result.Changes, lostStatus(of.instance, result.Instance)
+		out.warnings = result.PlaneWarnings
 		p.countClaimed(of.instance, out.changes)
 	}
 	return out

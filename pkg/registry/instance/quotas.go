@@ -104,7 +104,7 @@ func isWorthRepeating(err error) bool {
 	if errors.Is(err, plane.ErrIncomplete) || apierrors.IsTooManyRequests(err) || budget.IsBusy(err) {
 		return false
 	}
-	return plane.IsTransient(err) || plane.IsNotServed(err) || apierrors.IsInternalError(err)
+	return plane.IsTransient(err) || plane.IsNotServed(err)
 }
 
 func copied(quotas []corev1.ResourceQuota) []corev1.ResourceQuota {

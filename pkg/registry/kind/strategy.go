@@ -110,8 +110,23 @@ func (s strategy) Validate(ctx context.Context, object runtime.Object) field.Err
 		return problems
 	}
 	return inTime(ctx, func(ctx context.Context) field.ErrorList {
-		return append(s.customResourceStrategy.Validate(ctx, object), s.kind.validateReplicas(object, nil)...)
+		problems := append(s.customResourceStrategy.Validate(ctx, object), s.kind.validateReplicas(object, nil)...)
+		if len(problems) > 0 {
+			return problems
+		}
+		return s.validateAsEmpty(ctx, object.(*unstructured.Unstructured))
 	})
+}
+
+// validateAsEmpty rejects an object without a spec if an empty one is invalid. Stored ones may stay so.
+func (s strategy) validateAsEmpty(ctx context.Context, object *unstructured.Unstructured) field.ErrorList {
+	if _, takesSpec := s.kind.schema.schema.Properties["spec"]; !takesSpec || object.Object["spec"] != nil {
+		return nil
+	}
+	empty := object.DeepCopy()
+	empty.Object["spec"] = map[string]any{}
+	s.kind.schema.Default(empty)
+	return s.customResourceStrategy.Validate(ctx, empty)
 }
 
 // ValidateUpdate accepts an object whose texts take too long to test if its spec hasn't changed: it was stored before the schema

@@ -58,7 +58,7 @@ const (
 
 // Condition types of an instance. They are reserved: an author's conditions of these types are refused.
 const (
-	// ConditionReady is true when every child that is wanted is ready.
+	// ConditionReady is true when every child that is wanted is ready, and none has lost its data or is a stale copy.
 	ConditionReady = "Ready"
 	// ConditionProgressing is true while something is still to be done or awaited.
 	ConditionProgressing = "Progressing"
@@ -116,7 +116,7 @@ const (
 	ReasonChildFailed = "ChildFailed"
 	// ReasonChangeReverted says that krop has reverted what somebody else had changed in a child.
 	ReasonChangeReverted = "ChangeReverted"
-	// ReasonRecreated says that krop has created a deleted child again.
+	// ReasonRecreated says that krop has created a deleted child again. ConditionReady has it if that has lost data.
 	ReasonRecreated = "Recreated"
 	// ReasonAdopted says that an object that existed before has become a child.
 	ReasonAdopted = "Adopted"

@@ -19,8 +19,8 @@ const (
 	ReasonReadFailed = "ReadFailed"
 	// ReasonKeptForPipeline says that the child is no longer wanted, and stays until the pipeline's answer is complete.
 	ReasonKeptForPipeline = "KeptForPipeline"
-	// ReasonKeptForWorkloads says that the child has got another name, and that this one stays for the Pods that still use it, or
-	// until its successor has Pods.
+	// ReasonKeptForWorkloads says that the child is switched off, removed or renamed, and that it stays for the Pods that still use it,
+	// or until its successor has Pods.
 	ReasonKeptForWorkloads = "KeptForWorkloads"
 	// ReasonFieldConflict says that the child can't be updated, because of a field that another manager has written.
 	ReasonFieldConflict = "FieldConflict"

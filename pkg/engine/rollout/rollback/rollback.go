@@ -36,11 +36,25 @@ func Schema(current, target *v1alpha1.Schema, limits budget.Limits) *v1alpha1.Sc
 	default:
 		return target
 	}
+	next.PreviousVersions = servedAgain(next.PreviousVersions, target)
 	next.Kept = nil
 	if len(kept.Fields)+len(kept.Status) > 0 || kept.ReadAs != nil {
 		next.Kept = &kept
 	}
 	return &next
+}
+
+// servedAgain serves the versions that target has served: their clients are what a rollback is for.
+func servedAgain(versions []v1alpha1.PreviousVersion, target *v1alpha1.Schema) []v1alpha1.PreviousVersion {
+	versions = slices.Clone(versions)
+	for i, each := range versions {
+		at := indexOf(target, each.APIVersion)
+		wasServed := each.APIVersion == target.APIVersion || (at >= 0 && ptr.Deref(target.PreviousVersions[at].Served, true))
+		if wasServed && !ptr.Deref(each.Served, true) {
+			versions[i].Served = nil
+		}
+	}
+	return versions
 }
 
 func keptOf(schema *v1alpha1.Schema) v1alpha1.KeptSchema {

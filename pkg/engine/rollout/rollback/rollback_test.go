@@ -196,3 +196,13 @@ func TestWhatIsKeptIsCheckedLikeASchema(t *testing.T) {
 		}
 	}
 }
+
+func TestARollbackServesItsVersionsAgain(t *testing.T) {
+	current := parse[*v1alpha1.Schema](t, `{apiVersion: v3, kind: Topic, spec: {a: string}, previousVersions: [
+  {apiVersion: v2, served: false, spec: {a: string}}, {apiVersion: v1, served: false, spec: {a: string}}]}`)
+	target := parse[*v1alpha1.Schema](t, "{apiVersion: v2, kind: Topic, spec: {a: string}, previousVersions: [{apiVersion: v1, served: false, spec: {a: string}}]}")
+	next := rollback.Schema(current, target, nil)
+	if next.APIVersion != "v3" || next.PreviousVersions[0].Served != nil || next.PreviousVersions[1].Served == nil {
+		t.Errorf("got %+v", next)
+	}
+}

@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -11,9 +13,9 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
-// Running Pods go on using a ConfigMap or a Service by its old name. So if a child gets another name, the old one stays until the
-// workloads that read it have replaced their Pods. An old Deployment stays until its successor has Pods, as an old ReplicaSet would.
-// An old child may also be what keeps its successor from getting ready, except for podInputs. So it only stays beside a ready one.
+// What old Pods use stays until they have gone. So a child that is switched off, or has got another name, stays until the workloads that
+// read it have replaced their Pods. An old Deployment stays until its successor has Pods, as an old ReplicaSet would. An old child may
+// also be what keeps its successor from getting ready, unless it is a passive input. So it only stays beside a ready one.
 
 // laterGenerations is how many old children stay beside the oldest, which the Pods that serve have. The next updates may be stuck too,
 // each with a Pod or two.
@@ -25,16 +27,21 @@ var deployments = workloads.Deployments.GroupResource()
 func (p *Plan) keptForWorkloads(rows []v1alpha1.ComposedResource, wanted map[v1alpha1.ObjectKey]bool) map[v1alpha1.ObjectKey]v1alpha1.NodeID {
 	type generations struct{ of, awaited v1alpha1.NodeID }
 	var renamed map[generations][]v1alpha1.ObjectKey
+	users := sync.OnceValue(func() []podUser { return p.usersBehind(rows) })
+	kept := map[v1alpha1.ObjectKey]v1alpha1.NodeID{}
 	for _, row := range rows {
 		// Without a UID it may exist too, if krop has crashed after the write.
 		if row.Name == "" || wanted[row.Key()] || !p.wouldBeDeleted(row) {
 			continue
 		}
-		group := generations{of: v1alpha1.NodeID(row.ID), awaited: p.awaitedBy(row)}
+		group := generations{of: v1alpha1.NodeID(row.ID), awaited: p.awaitedBy(row, users)}
 		if group.awaited == "" {
 			continue
 		}
-		if node := writer(p, row); node != nil {
+		if node := writer(p, row); node != nil && node.Collection { // its members are no generations of each other
+			kept[row.Key()] = group.awaited
+			continue
+		} else if node != nil {
 			group.of = node.ID
 		}
 		if renamed == nil {
@@ -42,7 +49,6 @@ func (p *Plan) keptForWorkloads(rows []v1alpha1.ComposedResource, wanted map[v1a
 		}
 		renamed[group] = append(renamed[group], row.Key())
 	}
-	kept := make(map[v1alpha1.ObjectKey]v1alpha1.NodeID, len(renamed))
 	for group, old := range renamed {
 		for _, key := range p.boundedGenerations(old) {
 			kept[key] = group.awaited
@@ -55,25 +61,87 @@ func (p *Plan) keptForWorkloads(rows []v1alpha1.ComposedResource, wanted map[v1a
 func (p *Plan) wouldBeDeleted(row v1alpha1.ComposedResource) bool {
 	live := p.observed[row.Key()]
 	isGoing := fate.IsLeaving(row) || (live != nil && live.GetDeletionTimestamp() != nil)
-	showsData := fate.Most(row.HoldsData) == v1alpha1.DataHeld || (row.Nested && row.HoldsData != v1alpha1.DataNone)
-	return !showsData && !row.DeletionPolicy.Keeps() && !isGoing
+	isRequested := row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseDataLossAllowed
+	becomesOrphan := fate.Most(row.HoldsData) == v1alpha1.DataHeld && !isRequested
+	return !becomesOrphan && !row.DeletionPolicy.Keeps() && !isGoing
 }
 
 // awaitedBy is the workload for whose rollout such a child stays; empty if there is none.
-func (p *Plan) awaitedBy(row v1alpha1.ComposedResource) v1alpha1.NodeID {
+func (p *Plan) awaitedBy(row v1alpha1.ComposedResource, users func() []podUser) v1alpha1.NodeID {
 	node, resource := writer(p, row), row.Key().GroupResource
-	// A member of a list may as well be removed.
-	isRenamed := node != nil && !node.Collection && node.Outcome == Desired && node.couldRender(row)
 	switch {
-	case isRenamed && (workloads.IsPassiveInput(resource) || (!workloads.Is(node.GVK.GroupKind()) && node.childrenAreReady())):
-		return p.readerBehind(node.ID)
-	case isRenamed && resource == deployments && slices.ContainsFunc(node.Children, Child.needsPredecessor):
-		return node.ID
 	case node == nil && resource == deployments:
 		return p.laterDeploymentBehind(row)
+	case node == nil && workloads.IsPassiveInput(resource): // this revision does not say who has read it
+		return firstUser(users(), row, func(podUser) bool { return true })
+	case node == nil, !node.couldRender(row):
+		return ""
+	case node.Outcome == Ignored && p.mayBlockAlternative(row):
+		return ""
+	case node.Outcome == Ignored:
+		return cmp.Or(p.readerBehind(node.ID), namedBy(users(), row))
+	case node.Collection && p.DemandFor(row) == fate.Dropped: // a member may be a login that has to end now
+		return namedBy(users(), row)
+	case node.Outcome != Desired:
+		return ""
+	case workloads.IsPassiveInput(resource), !workloads.Is(node.GVK.GroupKind()) && node.childrenAreReady():
+		return p.readerBehind(node.ID)
+	case resource == deployments && slices.ContainsFunc(node.Children, Child.needsPredecessor):
+		return node.ID
 	default:
 		return ""
 	}
+}
+
+// mayBlockAlternative says whether a resource of the same kind was switched on in the place of a row's, and is not ready.
+func (p *Plan) mayBlockAlternative(row v1alpha1.ComposedResource) bool {
+	return !workloads.IsPassiveInput(row.Key().GroupResource) && slices.ContainsFunc(p.Nodes, func(other NodePlan) bool {
+		isAlternative := other.Traits.IsConditional && other.Outcome == Desired && other.couldRender(row)
+		return isAlternative && !slices.Contains(other.Traits.Reads, v1alpha1.NodeID(row.ID)) && !other.childrenAreReady()
+	})
+}
+
+// podUser is an existing workload of the instance that may have Pods of an earlier plan.
+type podUser struct {
+	row    v1alpha1.ComposedResource
+	inputs sets.Set[workloads.Input]
+}
+
+// usersBehind leaves out the workloads that the plan drops, and those that have finished.
+func (p *Plan) usersBehind(rows []v1alpha1.ComposedResource) (users []podUser) {
+	for _, row := range rows {
+		live, node := p.observed[row.Key()], writer(p, row)
+		runs := workloads.RunsAlways(row.GroupKind()) || row.GroupKind() == workloads.CronJob
+		if live == nil || node == nil || !runs || p.DemandFor(row) == fate.Dropped {
+			continue
+		}
+		isBehind := func(c Child) bool { return c.Key == row.Key() && c.isBehind() }
+		if node.undecided() || slices.ContainsFunc(node.Children, isBehind) {
+			inputs := workloads.Of(live).Inputs().Union(workloads.Of(cmp.Or(p.found[row.Key()], live)).Inputs())
+			users = append(users, podUser{row: row, inputs: inputs})
+		}
+	}
+	return users
+}
+
+// namedBy is the first of the workloads whose template names a row's child; empty if there is none. Once the template is replaced, only
+// the row says that old Pods name it.
+func namedBy(users []podUser, row v1alpha1.ComposedResource) v1alpha1.NodeID {
+	input := workloads.Input{Resource: row.Key().GroupResource, Name: row.Name}
+	return cmp.Or(
+		firstUser(users, row, func(user podUser) bool { return user.inputs.Has(input) }),
+		firstUser(users, row, func(podUser) bool { return row.Reason == v1alpha1.ReasonKeptForWorkloads }),
+	)
+}
+
+// firstUser only looks in the namespace of a row's child.
+func firstUser(users []podUser, row v1alpha1.ComposedResource, matches func(podUser) bool) v1alpha1.NodeID {
+	for _, user := range users {
+		if user.row.Target == row.Target && user.row.Namespace == row.Namespace && matches(user) {
+			return v1alpha1.NodeID(user.row.ID)
+		}
+	}
+	return ""
 }
 
 func (n *NodePlan) childrenAreReady() bool {
@@ -106,7 +174,7 @@ func (p *Plan) readerBehind(id v1alpha1.NodeID) v1alpha1.NodeID {
 		node := &p.Nodes[i]
 		switch {
 		case node.External, !read.HasAny(node.Traits.Reads...):
-		case !workloads.Is(node.GVK.GroupKind()):
+		case !workloads.Is(node.GVK.GroupKind()), node.Outcome == Ignored:
 			read.Insert(node.ID)
 		case node.undecided() || slices.ContainsFunc(node.Children, Child.isBehind):
 			return node.ID
@@ -146,6 +214,6 @@ func (p *Plan) boundedGenerations(old []v1alpha1.ObjectKey) []v1alpha1.ObjectKey
 // keptFor is the row of such a child. It keeps no instance from being ready.
 func keptFor(row v1alpha1.ComposedResource, reader v1alpha1.NodeID) v1alpha1.ComposedResource {
 	setReady(&row)
-	setReason(&row, v1alpha1.ReasonKeptForWorkloads, fmt.Sprintf("has a successor, and stays until resource %q has finished its rollout", reader))
+	setReason(&row, v1alpha1.ReasonKeptForWorkloads, fmt.Sprintf("is no longer part of the instance, and stays until resource %q has finished its rollout", reader))
 	return row
 }
