@@ -107,7 +107,8 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	if isSuperseded(unscaled) && !wasScaled {
 		return nil, unscaled
 	}
-	if sideErr = cmp.Or(sideErr, unscaled); wasScaled {
+	sideErr = cmp.Or(sideErr, unscaled)
+	if wasScaled {
 		plan = w.planner.plan(ctx)
 	}
 

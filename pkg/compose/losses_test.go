@@ -40,7 +40,8 @@ func TestRecreatedDataIsAConditionUntilThatLossIsAcknowledged(t *testing.T) {
 		}
 		_, token, _ := strings.Cut(told.Message, v1alpha1.AnnotationAcknowledgeDataLoss+"=")
 		f.annotateInstance(v1alpha1.AnnotationAcknowledgeDataLoss, token)
-		if f.settle(); condition(t, f.store.get(), v1alpha1.ConditionDataRecreated) != "" || condition(t, f.store.get(), v1alpha1.ConditionReady) != "True" {
+		f.settle()
+		if condition(t, f.store.get(), v1alpha1.ConditionDataRecreated) != "" || condition(t, f.store.get(), v1alpha1.ConditionReady) != "True" {
 			t.Fatal("the condition stays")
 		}
 	}

@@ -48,7 +48,7 @@ func (r Request) describeThrottled(object v1alpha1.ObjectKey, rows []v1alpha1.Co
 func (r Request) acknowledgeLosses(rows []v1alpha1.ComposedResource) {
 	_, token := losses(rows)
 	for i := range rows {
-		if row := &rows[i]; row.LostUID == row.UID || engine.IsRecreated(*row) && r.Instance.GetAnnotations()[v1alpha1.AnnotationAcknowledgeDataLoss] == token {
+		if row := &rows[i]; row.LostUID == row.UID || (engine.IsRecreated(*row) && r.Instance.GetAnnotations()[v1alpha1.AnnotationAcknowledgeDataLoss] == token) {
 			row.LostUID = ""
 		}
 	}

@@ -32,7 +32,7 @@ func (b *operationBuilder) addStep(at string, from step) {
 			continue
 		}
 		if c.ResolvePolicy == "Optional" {
-			b.note(at+".credentials", "the credentials of an Operation are required: create the Secret "+c.SecretRef.Name+", or remove the credential")
+			b.note(at+".credentials", "the credentials of an Operation are required: create the Secret %s, or remove the credential", c.SecretRef.Name)
 		}
 		secret := v1alpha1.OperationObjects{OperationKind: entryOf(corev1.SchemeGroupVersion.WithKind("Secret")), Name: c.SecretRef.Name}
 		secret.Target, secret.Namespace = v1alpha1.TargetProvider, c.SecretRef.Namespace
