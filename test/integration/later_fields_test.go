@@ -8,7 +8,7 @@ import (
 const passes = `
 apiVersion: krop.opendefense.cloud/v1alpha1
 kind: ResourceGraphDefinition
-metadata: {name: passes, annotations: {kro.run/allow-breaking-changes: "true"}}
+metadata: {name: passes, annotations: {%s}}
 spec:
   rollout: {strategy: Manual}
   schema: {group: ` + authoringGroup + `, apiVersion: v1alpha1, kind: Pass, %s}
@@ -28,12 +28,12 @@ func TestFieldsOfALaterRevisionBlockNoUpdateAndLoseNoRotation(t *testing.T) {
 	pass := func(name, more string) string {
 		return "apiVersion: " + authoringGroup + "/v1alpha1\nkind: Pass\nmetadata: {name: " + name + "}\n" + more
 	}
-	provider.submits(fmt.Sprintf(passes, "spec: {note: string}", ""), true)
+	provider.submits(fmt.Sprintf(passes, "", "spec: {note: string}", ""), true)
 	must(t, bindOfferings(t.Context(), user.user, "passes"))
 	user.submits(pass("old", "spec: {note: a}"), true)
 	user.submits(pass("bare", ""), true)
 
-	provider.submits(fmt.Sprintf(passes, laterFields, `renewOn: "${schema.spec.rotation}"`), true)
+	provider.submits(fmt.Sprintf(passes, `kro.run/allow-breaking-changes: "true"`, laterFields, `renewOn: "${schema.spec.rotation}"`), true)
 	user.awaitsField(authored("passes"), "old", int64(0), "spec", "rotation")
 	user.submits(pass("new", "spec: {note: a}"), false, "new instances need a cost center")
 	user.submits(pass("new", "spec: {costCenter: a}"), true)

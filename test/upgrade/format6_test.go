@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"go.opendefense.cloud/krop/internal/check"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -47,7 +48,11 @@ func (s shell) restoreAfter(script string) {
 // awaitOnlyTheHold is settled for the data of fillFormat6.
 func awaitOnlyTheHold(s shell) {
 	s.t.Helper()
-	s.await(testbed.Provider, "kubectl get rgd vaults signs -o jsonpath='{.items[*].status.instances} {.items[*].status.notReady.count}'", "3 1 2")
+	counts := "3 1 2"
+	if s.isUpgraded { // the emptied vault is no longer Ready
+		counts = "3 1 3"
+	}
+	s.await(testbed.Provider, "kubectl get rgd vaults signs -o jsonpath='{.items[*].status.instances} {.items[*].status.notReady.count}'", counts)
 	eventually(s.t, func() error {
 		report, err := s.bed.Check(s.t.Context())
 		if err != nil {
@@ -55,6 +60,26 @@ func awaitOnlyTheHold(s shell) {
 		}
 		return poll.Want(len(report.Differences) == 1 && report.Differences[0].Problem == check.Held, report.String())
 	})
+}
+
+// expectEmptiedVault asks the new krop check while the release still runs, and updates what was stored to what that announces.
+func expectEmptiedVault(s shell, stored objects) {
+	s.t.Helper()
+	emptied := stored["consumer/vaults/emptied"]
+	if emptied == nil {
+		return
+	}
+	report, err := s.bed.Check(s.t.Context())
+	if err != nil || len(report.Unfit) != 1 || !strings.HasSuffix(report.Unfit[0].Object, "emptied") {
+		s.t.Errorf("krop check does not name just the emptied vault: %v, %v", report, err)
+	}
+	for _, condition := range emptied.Object["status"].(values)["conditions"].([]any) {
+		if condition := condition.(values); condition["type"] == v1alpha1.ConditionReady {
+			condition["status"], condition["reason"] = "False", v1alpha1.ReasonRecreated
+		}
+	}
+	delete(emptied.Object["status"].(values), "blockedBy")
+	delete(stored["provider/resourcegraphdefinitions/vaults"].Object["status"].(values), "notReady")
 }
 
 // format6Holds ends each state of fillFormat6 in the documented way. No password may change.

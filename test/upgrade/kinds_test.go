@@ -130,7 +130,9 @@ func opensWhole(s shell, older string, data releasedData) {
 	}
 
 	replace(t, older, checkout)
+	expectEmptiedVault(s, stored)
 	restart(t, bed)
+	s.isUpgraded = true
 	stillAnswers(t, bed, served)
 	setUpAgain(t, bed)
 	if storageformat.Current > formats[data.release] {

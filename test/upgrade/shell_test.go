@@ -24,6 +24,8 @@ type shell struct {
 	bed *fixture.Bed
 	dir string
 	env []string
+	// isUpgraded says that the checkout has taken over the data of a release.
+	isUpgraded bool
 }
 
 // withServices starts a function at $FUNCTION that wants an object, and a registry at $REGISTRY.
