@@ -66,6 +66,7 @@ func (l *look) checkRevisionOf(i *instance, of *blueprint) {
 	if state == nil { // by an earlier release
 		state = rollout.Completed(of.Status.Revision)
 	}
+	state = rollout.In(state, rollout.Place{Root: rollout.RootOf(i)}) // without its path, an instance can only seem to be in a later stage
 	progressing := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionProgressing)
 	isHeld := progressing != nil && (progressing.Reason == v1alpha1.ReasonClaimNotAccepted || progressing.Reason == v1alpha1.ReasonRevisionRejected)
 	wanted, _ := rollout.ChoiceOf(i.Annotations)

@@ -23,7 +23,6 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout/rollback"
 )
@@ -175,7 +174,7 @@ func rollBack(command *cobra.Command, kubectl *genericclioptions.ConfigFlags, ar
 	if err != nil {
 		return err
 	}
-	spec := rolledBack(blueprint, target)
+	spec := rollback.Spec(blueprint.Spec, target.Spec.Graph)
 	if engine.SpecHash(spec) == engine.SpecHash(blueprint.Spec) {
 		return fmt.Errorf("rgd/%s already has the content of revision %d", blueprint.Name, target.Spec.Revision)
 	}
@@ -221,17 +220,6 @@ func explainOvertaken(ctx context.Context, client dynamic.Interface, read metav1
 	return fmt.Errorf("rgd/%s was edited just now, so it is not rolled back. See what it has: krop rollout history rgd/%[1]s", read.GetName())
 }
 
-// rolledBack is the blueprint's spec with the content of a revision, and with the fields that were added since.
-func rolledBack(blueprint *v1alpha1.ResourceGraphDefinition, to *v1alpha1.GraphRevision) v1alpha1.ResourceGraphDefinitionSpec {
-	spec := engine.WithGraph(blueprint.Spec, to.Spec.Graph)
-	spec.Schema = rollback.Schema(blueprint.Spec.Schema, spec.Schema, budget.Limits{})
-	spec.DefaultInstance = blueprint.Spec.DefaultInstance // a rollback neither fills workspaces, nor stops that
-	if spec.DefaultClaims == v1alpha1.DefaultClaimsAll {  // a rollback must not widen bindings
-		spec.DefaultClaims = blueprint.Spec.DefaultClaims
-	}
-	return spec
-}
-
 // appliedWithGraph is what kubectl apply would have recorded if the graph had been applied. It deletes what is in that record and not in
 // the next file.
 func appliedWithGraph(applied string, graph v1alpha1.ResourceGraphDefinitionSpec) (string, error) {
@@ -252,7 +240,7 @@ func rollbackTarget(blueprint *v1alpha1.ResourceGraphDefinition, revisions []v1a
 	}
 	last, now := lastGoodRevision(blueprint), engine.SpecHash(blueprint.Spec)
 	for i := range revisions {
-		if revisions[i].Spec.Revision <= last && engine.SpecHash(rolledBack(blueprint, &revisions[i])) != now {
+		if revisions[i].Spec.Revision <= last && engine.SpecHash(rollback.Spec(blueprint.Spec, revisions[i].Spec.Graph)) != now {
 			return &revisions[i], nil
 		}
 	}

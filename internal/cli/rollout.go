@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,7 +38,7 @@ blueprint in place of the Deployment, and its instances in place of the Pods.`,
 		Example: `  krop rollout status rgd/databases`,
 	}
 	command.AddCommand(
-		newRolloutStatusCommand(kubectl), newRolloutHistoryCommand(kubectl),
+		newRolloutStatusCommand(kubectl), newRolloutHistoryCommand(kubectl), newRolloutApproveCommand(kubectl),
 		changing(kubectl, pauseRollout, "paused", &cobra.Command{
 			Use: "pause rgd/NAME", Short: "Pause a rollout",
 			Long:    `Pause a rollout: instances keep the revision that they have. New instances still get the newest one.`,
@@ -177,18 +178,23 @@ func printRollout(out io.Writer, blueprint *v1alpha1.ResourceGraphDefinition, be
 		_, err = fmt.Fprintf(out, "rgd/%s is published: %s\n", blueprint.Name, state.Message)
 		return "", err
 	case state.State == v1alpha1.RolloutComplete:
-		_, err = fmt.Fprintf(out, "rgd/%s successfully rolled out: %s\n%s", blueprint.Name, state.Message, describeSkipped(blueprint.Name, state))
+		_, err = fmt.Fprintf(out, "rgd/%s successfully rolled out: %s\n%s%s", blueprint.Name, state.Message, describeStages(state), describeSkipped(blueprint.Name, state))
 		return "", err
 	case state.State == v1alpha1.RolloutStopped:
 		return "", fmt.Errorf("the rollout of revision %d has stopped: %s\nCorrect the blueprint, or return to the last revision that worked: krop rollback rgd/%s",
 			state.Revision, state.Message, blueprint.Name)
+	case state.State == v1alpha1.RolloutWaiting:
+		said = fmt.Sprintf("The rollout of revision %d waits: %s\n%s%s", state.Revision, state.Message, describeStages(state), howToApprove(blueprint.Name, state))
 	case state.State == v1alpha1.RolloutPaused:
 		said = fmt.Sprintf("The rollout of revision %d is paused: %s", state.Revision, state.Message)
 	default:
 		said = fmt.Sprintf("Rolling out revision %d: %s", state.Revision, state.Message)
 	}
+	if before == "" && state != nil && state.State != v1alpha1.RolloutWaiting {
+		_, _ = io.WriteString(out, describeStages(state)) // the next write fails too
+	}
 	if said != before {
-		_, err = fmt.Fprintln(out, said)
+		_, err = fmt.Fprintln(out, strings.TrimSuffix(said, "\n"))
 	}
 	return said, err
 }
@@ -248,6 +254,8 @@ func resumeRollout(blueprint *v1alpha1.ResourceGraphDefinition) (map[string]any,
 	switch {
 	case isPaused(blueprint):
 		return map[string]any{"paused": nil}, nil
+	case state != nil && state.State == v1alpha1.RolloutWaiting:
+		return nil, fmt.Errorf("rgd/%s is not paused: %s\n%s", blueprint.Name, state.Message, strings.TrimSpace(howToApprove(blueprint.Name, state)))
 	case state != nil && state.State == v1alpha1.RolloutStopped:
 		return nil, fmt.Errorf("rgd/%s is not paused, but has stopped: correct the blueprint, or try again by krop rollout restart", blueprint.Name)
 	default:

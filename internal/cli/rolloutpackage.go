@@ -24,7 +24,8 @@ func (r packageRollout) print(out io.Writer, installed *v1alpha1.Package, before
 	case ready == nil || status.ObservedGeneration != installed.Generation:
 		said = "Waiting until krop installs the Package"
 	case ready.Status == metav1.ConditionTrue:
-		_, err = fmt.Fprintf(out, "package/%s successfully rolled out: %s\n%s", installed.Name, ready.Message, r.describeSkipped(status.Objects))
+		outcome, remarks := r.describeBlueprints(status.Objects)
+		_, err = fmt.Fprintf(out, "package/%s %s: %s\n%s", installed.Name, outcome, ready.Message, remarks)
 		return "", err
 	case ready.Reason == v1alpha1.ReasonRolloutStopped:
 		return "", fmt.Errorf("the rollout of revision %d has stopped: %s\nInstall another version, or return to the one before: krop rollback package/%s\n"+
@@ -41,8 +42,9 @@ func (r packageRollout) print(out io.Writer, installed *v1alpha1.Package, before
 	return said, err
 }
 
-// describeSkipped leaves out a blueprint that can't be read: who may follow a Package need not have that right.
-func (r packageRollout) describeSkipped(objects []v1alpha1.PackageObject) (text string) {
+// describeBlueprints leaves out a blueprint that can't be read: who may follow a Package need not have that right.
+func (r packageRollout) describeBlueprints(objects []v1alpha1.PackageObject) (outcome, text string) {
+	outcome = "successfully rolled out"
 	for _, object := range objects {
 		if object.Kind != "ResourceGraphDefinition" || object.State == v1alpha1.ObjectKept {
 			continue
@@ -51,11 +53,16 @@ func (r packageRollout) describeSkipped(objects []v1alpha1.PackageObject) (text 
 		if err != nil {
 			continue
 		}
-		if state := blueprint.Status.Rollout; state != nil && state.State == v1alpha1.RolloutComplete && state.Strategy != v1alpha1.RolloutManual {
+		state := blueprint.Status.Rollout
+		if state != nil && state.State == v1alpha1.RolloutWaiting {
+			outcome = "is not rolled out to all stages yet"
+			text += fmt.Sprintf("rgd/%s: %s\n%s", object.Name, state.Message, howToApprove(object.Name, state))
+		}
+		if state != nil && state.State == v1alpha1.RolloutComplete && state.Strategy != v1alpha1.RolloutManual {
 			if skipped := describeSkipped(object.Name, state); skipped != "" {
 				text += "rgd/" + object.Name + ": " + skipped
 			}
 		}
 	}
-	return text
+	return outcome, text
 }

@@ -37,7 +37,7 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 		Instances: h.builder, Controller: gc.NewExports(h.instances, bindings), Previews: previews,
 		Publisher: publisher, Routes: publisher, Consumers: bindings, Routing: h.kcp.routes, Rights: planes, Hosts: planes, SharedHost: h.sharedHost, Changes: changes,
 		Orphans: h.orphans, GracePeriod: options.ProviderGracePeriod, Events: h.events, Policies: h.policies, Functions: h.functions,
-		DefaultInstances: h.defaults,
+		DefaultInstances: h.defaults, Replicas: h.leases,
 	})
 	controller := blueprintloop.New(blueprintloop.Config{Queue: h.blueprints, Reconciler: reconciler, Kinds: changes, Resync: options.Resync})
 	return parts{

@@ -144,7 +144,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		r.kind.put(pruned.Instance)
 	}
 	left := composition(pruned.Instance)
-	r.kind.enqueueWhenStable(r.key, left)
+	r.kind.enqueueWhenStable(r.key, pruned.Instance, left)
 	r.checkLeft(pruned)
 	r.kind.checkChildrenOf(pruned.Instance, left.Resources)
 

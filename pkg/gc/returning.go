@@ -15,7 +15,7 @@ import (
 // outage, during which the earlier rejection stands.
 func (r *reconciler) renewRejection(ctx context.Context, instance *unstructured.Unstructured) (retry error) {
 	newest := r.programs.Current()
-	if r.Rejected == nil || r.Rejected.Revision != newest.Revision || !rollout.AwaitsReturn(r.programs.Rollout()) {
+	if r.Rejected == nil || r.Rejected.Revision != newest.Revision || !rollout.AwaitsReturn(r.programs.RolloutFor(instance)) {
 		return nil
 	}
 	trying, cancel := context.WithTimeout(ctx, tryTimeout)

@@ -101,7 +101,7 @@ func (k *servedKind) swap(programs *registry.Programs, instances Instances) {
 
 	k.watches.update.ask()
 	if before != after {
-		k.controller.enqueueAll(k.index.openedBy(before, after), bulkResync)
+		k.controller.enqueueAll(k.index.openedBy(before, after, programs), bulkResync)
 	}
 }
 
@@ -259,7 +259,7 @@ func (k *servedKind) composed(result *compose.Result) bool {
 	k.controller.trackWorkloads(key, result)
 	program, _ := k.current()
 	made := composition(result.Instance)
-	k.enqueueWhenStable(key, made)
+	k.enqueueWhenStable(key, result.Instance, made)
 	k.checkChildrenOf(result.Instance, made.Resources)
 	if result.Err != nil || result.Contested || made.GraphRevision != program.Revision || hasDeleting(made) {
 		return false // the controller prunes, moves instances to new revisions, and renews their status later

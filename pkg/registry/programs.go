@@ -25,7 +25,7 @@ type Programs struct {
 	current *engine.Program
 	// revisions are the stored ones; nil if there are none but the current one.
 	revisions Revisions
-	claims    AcceptedClaims
+	bindings  Bindings
 
 	loading sync.Mutex // one compilation at a time
 	mutex   sync.RWMutex
@@ -47,11 +47,18 @@ type AcceptedClaims interface {
 	Unaccepted(export v1alpha1.ExportKey, consumer logicalcluster.Name, claims []v1alpha1.PermissionClaim) (missing []v1alpha1.PermissionClaim, known bool)
 }
 
-// NewPrograms starts with the current revision, which all instances may have. If revisions is nil, there are no others. If claims is
-// nil, all claims count as accepted.
-func NewPrograms(current *engine.Program, claims AcceptedClaims, revisions Revisions) *Programs {
+// Bindings knows the consumers' claims, and the paths of their workspaces. *kcp.Bindings is one.
+type Bindings interface {
+	AcceptedClaims
+	// PathOf asks no server. If the path is empty, known says that the workspace has no binding.
+	PathOf(cluster logicalcluster.Name) (path logicalcluster.Path, known bool)
+}
+
+// NewPrograms starts with the current revision, which all instances may have. If revisions is nil, there are no others. If bindings is
+// nil, all claims count as accepted, and no path is known.
+func NewPrograms(current *engine.Program, bindings Bindings, revisions Revisions) *Programs {
 	return &Programs{
-		current: current, claims: claims, revisions: revisions, loaded: map[int64]*engine.Program{current.Revision: current},
+		current: current, bindings: bindings, revisions: revisions, loaded: map[int64]*engine.Program{current.Revision: current},
 		rollout: rollout.Completed(current.Revision),
 	}
 }
@@ -62,7 +69,7 @@ func (p *Programs) Current() *engine.Program { return p.current }
 // With returns a copy whose current program is another one. Requests that have begun go on with the original, and instances keep
 // the program that they have until they are moved.
 func (p *Programs) With(current *engine.Program) *Programs {
-	next := NewPrograms(current, p.claims, p.revisions)
+	next := NewPrograms(current, p.bindings, p.revisions)
 	p.mutex.RLock()
 	defer p.mutex.RUnlock()
 	maps.Copy(next.loaded, p.loaded)
@@ -75,6 +82,24 @@ func (p *Programs) Rollout() *v1alpha1.RolloutStatus {
 	p.mutex.RLock()
 	defer p.mutex.RUnlock()
 	return p.rollout
+}
+
+// PlaceOf adds the path of a workspace, if that is known.
+func (p *Programs) PlaceOf(root rollout.Root) rollout.Place {
+	place := rollout.Place{Root: root}
+	if p.bindings != nil {
+		place.Path, _ = p.bindings.PathOf(root.Cluster)
+	}
+	return place
+}
+
+// RolloutFor is Rollout as it is in the stage of an instance.
+func (p *Programs) RolloutFor(instance *unstructured.Unstructured) *v1alpha1.RolloutStatus {
+	state := p.Rollout()
+	if len(state.Stages) == 0 {
+		return state
+	}
+	return rollout.In(state, p.PlaceOf(rollout.RootOf(instance)))
 }
 
 // SetRollout is called with each state of the rollout that is stored.
@@ -147,14 +172,22 @@ func (p *Programs) checkNaming(ctx context.Context, revision int64) (problem str
 }
 
 // ForNew chooses the program for an instance that is about to be created: the one that its annotation names, or else the newest. If
-// the rollout of that has stopped, it is the last completed one.
+// the rollout of that has stopped, or has not reached the instance's stage, it is the last completed one.
 func (p *Programs) ForNew(ctx context.Context, instance *unstructured.Unstructured) (Choice, error) {
 	wanted, _ := rollout.ChoiceOf(instance.GetAnnotations())
-	program, err := p.of(ctx, rollout.GoalOfNew(p.Rollout(), wanted, p.current.Revision))
+	program, err := p.of(ctx, rollout.GoalOfNew(p.RolloutFor(instance), wanted, p.newestFor()))
 	if program == nil && err == nil {
 		program = p.current
 	}
 	return Choice{Program: program}, err
+}
+
+// newestFor is the newest revision that a new instance may get. With stages, that is none whose rollout is not stored yet.
+func (p *Programs) newestFor() int64 {
+	if state := p.Rollout(); len(state.Stages) > 0 {
+		return min(state.Revision, p.current.Revision)
+	}
+	return p.current.Revision
 }
 
 // For chooses the program for a stored instance. Without move, the instance keeps its revision. With move, it gets the one that its
@@ -172,7 +205,7 @@ func (p *Programs) For(ctx context.Context, instance *unstructured.Unstructured,
 	if own == nil {
 		return Choice{Program: p.current}, nil
 	}
-	state := p.Rollout()
+	state := p.RolloutFor(instance)
 	if move {
 		composition.Previous = rollout.AdvanceStability(state, composition, time.Now())
 	}
@@ -219,10 +252,10 @@ func canVouch(instance *unstructured.Unstructured) bool {
 }
 
 func (p *Programs) unaccepted(consumer logicalcluster.Name, claims []v1alpha1.PermissionClaim) (missing []v1alpha1.PermissionClaim, known bool) {
-	if len(claims) == 0 || p.claims == nil {
+	if len(claims) == 0 || p.bindings == nil {
 		return nil, true
 	}
-	return p.claims.Unaccepted(p.current.Export, consumer, claims)
+	return p.bindings.Unaccepted(p.current.Export, consumer, claims)
 }
 
 // of is the program of a revision, for instances as they are stored now; nil if the revision isn't stored any more.

@@ -120,3 +120,5 @@ type storedRevisions struct{ registry.Revisions }
 func (storedRevisions) Load(_ context.Context, revision int64) (*engine.Program, error) {
 	return &engine.Program{Revision: revision}, nil
 }
+
+func (consents) PathOf(logicalcluster.Name) (path logicalcluster.Path, known bool) { return path, true }

@@ -88,3 +88,7 @@ func (laterController) Serve(v1alpha1.ExportKey, *registry.Programs, *registry.R
 	return nil
 }
 func (laterController) Again(v1alpha1.ExportKey) {}
+
+func (willingKcp) PathOf(logicalcluster.Name) (path logicalcluster.Path, known bool) {
+	return path, true
+}

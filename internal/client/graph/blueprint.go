@@ -159,6 +159,8 @@ func (c Commands) adviseBlueprint(blueprint Instance, cause metav1.Condition) *A
 	case v1alpha1.ReasonRolloutStopped:
 		return &Advice{Text: "If only one consumer is to blame, raise spec.rollout.maxFailedConsumers and run krop rollout restart.\n" +
 			"Otherwise correct the blueprint, or return to the last revision:", Command: krop("rollback")}
+	case v1alpha1.ReasonRolloutWaiting:
+		return &Advice{Text: "See the stages, and how to approve the next one:", Command: krop("rollout status")}
 	case v1alpha1.ReasonRolloutPaused:
 		return &Advice{Text: "Continue the rollout:", Command: krop("rollout resume")}
 	case v1alpha1.ReasonRolloutProgressing:

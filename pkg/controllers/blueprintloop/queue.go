@@ -88,8 +88,11 @@ func (q *Queue) Handle(event kcp.Event) {
 		q.ExportChanged(event.Export)
 	case kcp.BindingsListed:
 		served, ok := q.catalog.Lookup(event.Export)
-		if ok && served.Programs != nil && served.Programs.Rollout().State == v1alpha1.RolloutProgressing {
-			q.ExportChanged(event.Export) // it may have waited until it is known which claims are accepted
+		if !ok || served.Programs == nil {
+			return
+		}
+		if state := served.Programs.Rollout(); state.State == v1alpha1.RolloutProgressing || len(state.Stages) > 0 {
+			q.ExportChanged(event.Export) // it may have waited until it is known which claims are accepted, or who is in which stage
 		}
 	}
 }

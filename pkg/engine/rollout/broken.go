@@ -18,11 +18,13 @@ func StatusFor(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition
 	if AwaitsReturn(rollout) && composition.Hold != "" {
 		return OnceTried(rollout)
 	}
-	if rollout.State != v1alpha1.RolloutProgressing || !isBrokenByRevision(rollout, composition, conditions) {
+	// A stage that is not reached is to be safe from the new revision, whatever else happens to its instances.
+	mayPass := rollout.State == v1alpha1.RolloutProgressing || (rollout.State == v1alpha1.RolloutWaiting && HasUnfinishedRevision(rollout, composition))
+	if !mayPass || !isBrokenByRevision(rollout, composition, conditions) {
 		return rollout
 	}
 	open := *rollout
-	open.Position = math.MaxInt64
+	open.State, open.Position = v1alpha1.RolloutProgressing, math.MaxInt64
 	return &open
 }
 

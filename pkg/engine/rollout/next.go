@@ -30,6 +30,9 @@ type Instance struct {
 	AwaitsClaim bool
 	// Paused says that krop leaves it as it is.
 	Paused bool
+	// Place decides about its stage. It may be wrong if IsUnplaced, since krop has not read the consumer's binding yet.
+	Place      Place
+	IsUnplaced bool
 }
 
 // Health of an instance.
@@ -52,8 +55,10 @@ type Situation struct {
 	Settings *v1alpha1.Rollout
 	// Newest is the newest revision. Published is the one that the blueprint's status names until now; 0 for none.
 	Newest, Published int64
-	Instances         []Instance
-	Now               time.Time
+	// IsProven says that Newest has the content of one of the CompletedRevisions.
+	IsProven  bool
+	Instances []Instance
+	Now       time.Time
 	// Since is when the caller began to keep the status of instances up to date. Before, nobody may have noticed that they were
 	// ready, so that no step times out for that.
 	Since time.Time
@@ -69,22 +74,41 @@ func Next(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus 
 	}
 	next := begin(stored, in)
 	next.Instances = count(in.Instances)
+	arrangeStages(next, in)
+	switch {
+	case next.State == v1alpha1.RolloutComplete:
+	case len(next.Stages) > 0 && len(in.Instances) > 0:
+		runStages(next, stored, in)
+	default:
+		if hasEnded, protects := runSteps(next, in, true); hasEnded {
+			complete(next, protects)
+		}
+	}
+	if next.State == v1alpha1.RolloutComplete {
+		next.Message = describeComplete(next, in.Instances)
+	}
+	return next
+}
+
+// runSteps goes on as far as the instances allow. If the last step has ended, protects says that skipped instances must still be kept
+// from the revision. isFinal says that nothing follows the last step.
+func runSteps(next *v1alpha1.RolloutStatus, in Situation, isFinal bool) (hasEnded, protects bool) {
 	if next.State == v1alpha1.RolloutStopped {
 		if !next.Temporary || hasOutage(next, in.Instances) {
-			return next
+			return false, false
 		}
 		next.State, next.Temporary, next.StepStartTime = v1alpha1.RolloutProgressing, false, &metav1.Time{Time: in.Now}
 	}
-	for next.State != v1alpha1.RolloutComplete {
+	for {
 		queue := queueOf(next, in.Instances)
 		reached := reached(next, queue)
 		isLastStep := next.Position == positions || reached == len(queue)
-		protects := protectsSkipped(next, queue, in)
-		next.MinReadySeconds = minReadySeconds(in.Settings, isLastStep && !protects)
+		protects = protectsSkipped(next, queue, in)
+		next.MinReadySeconds = minReadySeconds(in.Settings, isFinal && isLastStep && !protects)
 		if failed, isTemporary := failureIn(next, queue[:reached], in); failed != nil {
 			if !goesOnWithout(next, failed.Workspace, queue, in.Settings) {
 				stop(next, failed.Message, isTemporary)
-				return next
+				return false, false
 			}
 			next.FailedConsumers = append(next.FailedConsumers, *failed)
 			continue
@@ -97,7 +121,7 @@ func Next(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus 
 		}
 		if waiting := cmp.Or(waitingFor(next, queue[:reached]), waitingToStayReady(next, queue[:reached])); waiting != "" {
 			next.Message = waiting
-			return next
+			return false, false
 		}
 		if slices.ContainsFunc(queue[:reached], func(i Instance) bool { return isCanary(next, i) }) {
 			next.Untried, protects = false, false
@@ -109,18 +133,16 @@ func Next(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus 
 		}
 		switch {
 		case isLastStep:
-			complete(next, protects)
+			return true, protects
 		case next.State == v1alpha1.RolloutPaused:
 			next.Message = fmt.Sprintf("%d of %d instances have been moved to revision %d", reached, len(queue), next.Revision)
-			return next
+			return false, false
 		case protects:
 			next.First, next.Position, next.Paced, next.StepStartTime = toTry, int64(len(toTry)), false, &metav1.Time{Time: in.Now}
 		default:
 			beginStep(next, queue, in)
 		}
 	}
-	next.Message = describeComplete(next, in.Instances)
-	return next
 }
 
 func beginStep(next *v1alpha1.RolloutStatus, queue []Instance, in Situation) {
@@ -140,7 +162,7 @@ func stop(next *v1alpha1.RolloutStatus, message string, isTemporary bool) {
 // Pause returns the state of a rollout whose blueprint is paused, like all of its instances. Next continues it, and gives the step its
 // whole time again.
 func Pause(stored *v1alpha1.RolloutStatus) *v1alpha1.RolloutStatus {
-	if stored == nil || stored.State != v1alpha1.RolloutProgressing && stored.State != v1alpha1.RolloutPaused {
+	if stored == nil || stored.State == v1alpha1.RolloutComplete || stored.State == v1alpha1.RolloutStopped {
 		return stored
 	}
 	next := stored.DeepCopy()
@@ -160,6 +182,9 @@ func begin(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus
 		next.Untried, next.Paced = true, false
 		next.Revision, next.State, next.Position, next.FailedConsumers = in.Newest, v1alpha1.RolloutProgressing, 0, nil
 		next.StartTime = &metav1.Time{Time: in.Now}
+		restartStages(next, in.IsProven)
+	case stored.State == v1alpha1.RolloutWaiting: // runStages finds out whether it still has to
+		next.State = v1alpha1.RolloutProgressing
 	}
 	switch {
 	case settings.paused && (next.State == v1alpha1.RolloutProgressing || next.Temporary):
@@ -175,9 +200,12 @@ func begin(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus
 func complete(next *v1alpha1.RolloutStatus, isUntried bool) {
 	next.Untried, next.First, next.Paced = isUntried, nil, false
 	next.State, next.Position, next.StepStartTime = v1alpha1.RolloutComplete, 0, nil
-	next.StartTime, next.MinReadySeconds = nil, 0
+	next.StartTime, next.MinReadySeconds, next.SoakStartTime = nil, 0, nil
 	if !isUntried && next.Strategy != v1alpha1.RolloutManual && next.CompletedRevision != next.Revision {
 		next.PreviousRevision, next.CompletedRevision = next.CompletedRevision, next.Revision
+	}
+	if !isUntried {
+		completeStages(next)
 	}
 }
 
@@ -220,8 +248,11 @@ func deadline(next *v1alpha1.RolloutStatus, timeout time.Duration, since time.Ti
 	return since.Add(timeout)
 }
 
-// Deadline is when a step times out; false if no instance is being moved.
-func Deadline(status *v1alpha1.RolloutStatus, settings *v1alpha1.Rollout, since time.Time) (time.Time, bool) {
+// Deadline is when a step times out, or a soak needs another look; false if time changes nothing.
+func Deadline(status *v1alpha1.RolloutStatus, settings *v1alpha1.Rollout, since, now time.Time) (time.Time, bool) {
+	if status != nil && status.State == v1alpha1.RolloutWaiting && status.SoakStartTime != nil {
+		return nextLookAtSoak(status, settings, since, now), true
+	}
 	if status == nil || status.StepStartTime == nil || status.State != v1alpha1.RolloutProgressing {
 		return time.Time{}, false
 	}

@@ -4,6 +4,8 @@
 // Next computes the state of a rollout, which is stored in the blueprint's status. Goal says which revision an instance is to have in
 // that state. Each instance has a fixed position, and the state has the position up to which instances may be moved. So all replicas
 // agree on who is next, and a corrected blueprint begins with the instances that were moved before.
+//
+// With stages, each has a rollout of its own, and one runs at a time. The functions about one instance need the state that In returns.
 package rollout
 
 import (
@@ -112,7 +114,7 @@ func GoalOfNew(status *v1alpha1.RolloutStatus, choice Choice, newest int64) int6
 	switch {
 	case choice.Revision != 0:
 		return choice.Revision
-	case status.State == v1alpha1.RolloutStopped && status.Strategy != v1alpha1.RolloutManual:
+	case status.State == v1alpha1.RolloutWaiting, status.State == v1alpha1.RolloutStopped && status.Strategy != v1alpha1.RolloutManual:
 		return status.CompletedRevision
 	default:
 		return newest

@@ -296,7 +296,7 @@ func TestNoStepTimesOutBeforeSomebodyHasLooked(t *testing.T) {
 	f.since = f.now
 	f.settle()
 	f.expect(t, v1alpha1.RolloutProgressing, "")
-	if at, ok := rollout.Deadline(f.state, &f.settings, f.since); !ok || !at.Equal(f.now.Add(10*time.Minute)) {
+	if at, ok := rollout.Deadline(f.state, &f.settings, f.since, f.now); !ok || !at.Equal(f.now.Add(10*time.Minute)) {
 		t.Errorf("the step ends at %v, %v", at, ok)
 	}
 	f.settings.StepTimeout = &metav1.Duration{Duration: time.Minute}
@@ -398,7 +398,7 @@ func TestAPausedBlueprintDoesNotTimeOut(t *testing.T) {
 	f.settle()
 	f.state = rollout.Pause(f.state)
 	f.expect(t, v1alpha1.RolloutPaused, "the blueprint is paused")
-	if at, ok := rollout.Deadline(f.state, &f.settings, f.since); ok {
+	if at, ok := rollout.Deadline(f.state, &f.settings, f.since, f.now); ok {
 		t.Errorf("the step ends at %v", at)
 	}
 

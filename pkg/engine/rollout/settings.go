@@ -100,6 +100,7 @@ func Validate(spec *v1alpha1.Rollout, at *field.Path) (errs field.ErrorList) {
 	if spec.StepTimeout != nil && spec.StepTimeout.Duration <= 0 {
 		errs = append(errs, field.Invalid(at.Child("stepTimeout"), spec.StepTimeout.Duration.String(), "must be greater than zero"))
 	}
+	errs = append(errs, validateStages(spec.Stages, at.Child("stages"))...)
 	greatest := map[bool]int{} // numbers can't be compared with percentages
 	for i, value := range spec.Steps {
 		at := at.Child("steps").Index(i)

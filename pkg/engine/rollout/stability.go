@@ -129,6 +129,7 @@ func readySince(record *v1alpha1.Stability) (time.Time, bool) {
 
 // AdvanceStability adds the time that has passed, at the beginning of a pass. ObserveStability takes that back if the instance is no longer ready.
 func AdvanceStability(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition, now time.Time) *v1alpha1.PreviousRevision {
+	composition.Previous = duringSoak(rollout, composition, now)
 	previous := composition.Previous
 	if due, ok := StabilityDue(rollout, composition); ok && !now.Before(due) {
 		confirmed := *previous.Stability

@@ -79,7 +79,7 @@ func problemOf(next *v1alpha1.RolloutStatus, i Instance, timeout time.Duration, 
 	switch {
 	case isHeldBack(next, i) && (isLate || !i.Composition.Rejected.Temporary):
 		return fmt.Sprintf("%s can't get revision %d: %s", i.Name, next.Revision, i.Composition.Rejected.Message)
-	case next.MinReadySeconds > 0 && IsFlapping(stabilityOf(next, i)):
+	case (next.MinReadySeconds > 0 || next.SoakStartTime != nil) && IsFlapping(stabilityOf(next, i)):
 		return fmt.Sprintf("%s does not stay ready with revision %d: %s", i.Name, next.Revision, reasonOf(i))
 	case !isBroken(next, i):
 		return ""

@@ -230,3 +230,5 @@ func causes(err error) []metav1.StatusCause {
 	}
 	return status.Status().Details.Causes
 }
+
+func (*holders) PathOf(logicalcluster.Name) (path logicalcluster.Path, known bool) { return path, true }

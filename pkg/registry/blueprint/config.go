@@ -61,7 +61,13 @@ type Consumers interface {
 	ReadHolders(ctx context.Context, export v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], error)
 	// Awaited counts the workspaces that have bound the export and not accepted all of the claims, and says which ones.
 	Awaited(export v1alpha1.ExportKey, claims []v1alpha1.PermissionClaim) (waiting, of int, missing []v1alpha1.PermissionClaim)
-	registry.AcceptedClaims
+	registry.Bindings
+}
+
+// Replicas knows the replicas of krop that run.
+type Replicas interface {
+	// AllKnowStages says that none of them would roll a revision out to all stages alike.
+	AllKnowStages(ctx context.Context) (bool, error)
 }
 
 // Routing knows whether kcp routes a kind to krop.
@@ -102,8 +108,10 @@ type Config struct {
 	SharedHost *sharedhost.Gate
 	Controller InstanceController
 	Consumers  Consumers
-	Routing    Routing
-	Changes    Changes
+	// Replicas may be nil if there are no others.
+	Replicas Replicas
+	Routing  Routing
+	Changes  Changes
 	// Orphans records blueprints whose provider is absent. If it is nil, they are only recorded in memory.
 	Orphans *orphan.Ledger
 	// GracePeriod is how long the blueprints of a provider are kept whose workspace krop has lost.

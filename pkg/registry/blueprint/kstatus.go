@@ -28,6 +28,7 @@ func kstatusOf(blueprint *v1alpha1.ResourceGraphDefinition) (string, metav1.Cond
 			continue
 		}
 		switch found.Reason {
+		case v1alpha1.ReasonRolloutWaiting: // that can take days, and no client should time out for it
 		case v1alpha1.ReasonCompileFailed, v1alpha1.ReasonCycle, v1alpha1.ReasonRolloutStopped, v1alpha1.ReasonIdentityInvalid, v1alpha1.ReasonIdentityChanged:
 			return v1alpha1.ConditionStalled, *found
 		default:

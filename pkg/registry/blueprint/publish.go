@@ -49,6 +49,9 @@ func (r *Reconciler) serveAndPublish(ctx context.Context, blueprint *v1alpha1.Re
 	if len(instances) > 0 {
 		used.revisions.Insert(served.Programs.Rollout().CompletedRevision) // instances get it if the rollout stops
 	}
+	for _, stage := range served.Programs.Rollout().Stages {
+		used.revisions.Insert(stage.CompletedRevision) // its new instances get it
+	}
 	used.setHealthy(blueprint)
 	identityHash, claims, err := r.Publisher.Publish(ctx, program, used.claims(program, revisions))
 	if err != nil && !errors.Is(err, v1alpha1.ErrIdentityInvalid) {

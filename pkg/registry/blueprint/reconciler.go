@@ -153,7 +153,7 @@ func (r *Reconciler) publishNewest(ctx context.Context, blueprint *v1alpha1.Reso
 
 	// Store the status with the next step of the rollout, and enqueue the instances that may move now.
 	now := rollout.Situation{Newest: program.Revision, Published: published, Instances: r.candidates(program, revisions, instances)}
-	if err := r.rollOut(ctx, blueprint, now); err != nil {
+	if err := r.rollOut(ctx, blueprint, revisions, now); err != nil {
 		return err
 	}
 	if outdated == nil && !didCompile {

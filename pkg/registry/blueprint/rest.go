@@ -136,6 +136,9 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 	if errs := rollout.Validate(blueprint.Spec.Rollout, field.NewPath("spec", "rollout")); len(errs) > 0 {
 		return invalid(blueprint.Name, errs)
 	}
+	if err := w.checkStages(ctx, blueprint, old); err != nil {
+		return err
+	}
 	if err := w.cancelDeletion(ctx, object, old, blueprint); err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func (r *Reconciler) RollOut(ctx context.Context, key v1alpha1.InstanceKey) erro
 		}
 		summaries := r.summaries.update(served.Export, instances)
 		needsOf(summaries).setHealthy(blueprint)
-		return r.rollOut(ctx, blueprint, rollout.Situation{
+		return r.rollOut(ctx, blueprint, revisions, rollout.Situation{
 			Newest: served.Program.Revision, Published: blueprint.Status.Revision, Instances: r.candidates(served.Program, revisions, summaries),
 		})
 	})
@@ -67,9 +67,10 @@ func mayRollOut(served *registry.Served, blueprint *v1alpha1.ResourceGraphDefini
 
 // rollOut stores the next state of the blueprint's rollout with the rest of its status. Then the controller moves the instances that
 // may be moved in that state.
-func (r *Reconciler) rollOut(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, now rollout.Situation) error {
+func (r *Reconciler) rollOut(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, revisions []*v1alpha1.GraphRevision, now rollout.Situation) error {
 	now.Settings, now.Now, now.Since = blueprint.Spec.Rollout, time.Now(), r.since
 	err := r.updateStatusWith(ctx, blueprint, func(stored *v1alpha1.RolloutStatus) *v1alpha1.RolloutStatus {
+		now.IsProven = isProven(blueprint, stored, revisions, now.Newest)
 		return rollout.Next(stored, now)
 	})
 	if err != nil {
@@ -113,7 +114,7 @@ func (r *Reconciler) candidates(newest *engine.Program, revisions []*v1alpha1.Gr
 		if instance.isDeleted {
 			continue
 		}
-		seen := instance.Instance
+		seen := r.placed(newest.Export, instance.Instance)
 		if needed := claims[max(seen.Composition.GraphRevision, 1)]; len(needed) > 0 {
 			missing, known := r.Consumers.Unaccepted(newest.Export, seen.Consumer, needed)
 			seen.AwaitsClaim = (known && len(missing) > 0) || (!known && awaitsReturn)
@@ -154,6 +155,8 @@ func setRollout(blueprint *v1alpha1.ResourceGraphDefinition, state *v1alpha1.Rol
 	switch state.State {
 	case v1alpha1.RolloutComplete:
 		status, reason = metav1.ConditionTrue, v1alpha1.ReasonComplete
+	case v1alpha1.RolloutWaiting:
+		reason = v1alpha1.ReasonRolloutWaiting
 	case v1alpha1.RolloutPaused:
 		reason = v1alpha1.ReasonRolloutPaused
 	case v1alpha1.RolloutStopped:
@@ -172,6 +175,6 @@ func (r *Reconciler) StepEnds(key v1alpha1.InstanceKey) (after time.Duration, ok
 	if err != nil {
 		return 0, false
 	}
-	at, ok := rollout.Deadline(blueprint.Status.Rollout, blueprint.Spec.Rollout, r.since)
+	at, ok := rollout.Deadline(blueprint.Status.Rollout, blueprint.Spec.Rollout, r.since, time.Now())
 	return time.Until(at), ok
 }

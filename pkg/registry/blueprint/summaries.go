@@ -29,6 +29,7 @@ func summaryOf(instance *unstructured.Unstructured) *instanceSummary {
 		Instance: rollout.Instance{
 			UID: instance.GetUID(), Consumer: logicalcluster.From(instance), Name: describeInstance(instance), Choice: choice, Composition: composition,
 			Health: healthOf(instance, composition), Reason: readyMessage(instance),
+			Place:  rollout.Place{Root: rollout.RootOf(instance)},
 			Paused: v1alpha1.PausedBy(instance) != "" || engine.IsOrphaned(instance) || deletion.IsHeld(instance),
 		},
 		resourceVersion: instance.GetResourceVersion(), notReady: rollout.NotReadyOf(instance), notices: rollout.NoticesOf(instance),

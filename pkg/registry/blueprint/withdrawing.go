@@ -48,7 +48,7 @@ func (r *Reconciler) continueRollout(ctx context.Context, blueprint *v1alpha1.Re
 	summaries := r.summaries.update(program.Export, instances)
 	needsOf(summaries).setHealthy(blueprint)
 	setPublished(blueprint, program, nil)
-	return r.rollOut(ctx, blueprint, rollout.Situation{
+	return r.rollOut(ctx, blueprint, revisions, rollout.Situation{
 		Newest: program.Revision, Published: program.Revision, Instances: r.candidates(program, revisions, summaries),
 	})
 }

@@ -86,6 +86,8 @@ type BlueprintChanges struct {
 	Awaiting int `json:"awaiting,omitempty"`
 	// claims that they have to accept.
 	Claims []PermissionClaim `json:"claims,omitempty"`
+	// stages say which instances each stage of the rollout would have.
+	Stages []StageStatus `json:"stages,omitempty"`
 	// examples are a few of the instances, with those first that lose most.
 	Examples []InstanceChanges `json:"examples,omitempty"`
 }
@@ -119,6 +121,14 @@ type InstanceChanges struct {
 
 // Describe says in a few sentences what would happen.
 func (c *BlueprintChanges) Describe() []string {
+	texts := c.describeChildren()
+	for _, stage := range c.Stages {
+		texts = append(texts, fmt.Sprintf("stage %s has %s", stage.Name, stage.DescribeMembers()))
+	}
+	return texts
+}
+
+func (c *BlueprintChanges) describeChildren() []string {
 	if c.Instances == 0 {
 		return nil
 	}

@@ -41,6 +41,19 @@ type Rollout struct {
 	// +listType=atomic
 	Steps []intstr.IntOrString `json:"steps,omitempty"`
 
+	// stages divide the instances into groups that get a new revision one after another. The steps run inside each. An instance
+	// belongs to the first stage that matches it, and those that match none go last.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=10
+	// +listType=atomic
+	Stages []RolloutStage `json:"stages,omitempty"`
+
+	// approval is set by krop rollout approve.
+	//
+	// +optional
+	Approval *RolloutApproval `json:"approval,omitempty"`
+
 	// stepTimeout is how long instances may take until they are ready again with the new revision, such as 5m. After that, the
 	// rollout stops. The default is 10m.
 	//
@@ -77,7 +90,7 @@ type Rollout struct {
 
 // RolloutState is what a rollout does.
 //
-// +kubebuilder:validation:Enum=Complete;Progressing;Paused;Stopped
+// +kubebuilder:validation:Enum=Complete;Progressing;Waiting;Paused;Stopped
 type RolloutState string
 
 const (
@@ -85,6 +98,8 @@ const (
 	RolloutComplete RolloutState = "Complete"
 	// RolloutProgressing means that instances are being moved.
 	RolloutProgressing RolloutState = "Progressing"
+	// RolloutWaiting means that a stage soaks, or needs approval.
+	RolloutWaiting RolloutState = "Waiting"
 	// RolloutPaused means that instances are not moved, because of spec.rollout.paused or because the whole blueprint is paused.
 	RolloutPaused RolloutState = "Paused"
 	// RolloutStopped means that an instance was ready, and is not with the new revision. No further instances are moved.
@@ -93,7 +108,7 @@ const (
 
 // RolloutStatus says how far instances have got a revision.
 type RolloutStatus struct {
-	// state is Complete, Progressing, Paused or Stopped.
+	// state is Complete, Progressing, Waiting, Paused or Stopped.
 	State RolloutState `json:"state"`
 
 	// temporary says that the rollout has stopped since a function or a plane did not answer for a whole step. The instances of that
@@ -170,6 +185,28 @@ type RolloutStatus struct {
 	// +listType=map
 	// +listMapKey=workspace
 	FailedConsumers []FailedConsumer `json:"failedConsumers,omitempty"`
+
+	// stages say how far each stage is. position and the other fields about steps are those of the stage that has begun last.
+	//
+	// +optional
+	// +listType=atomic
+	Stages []StageStatus `json:"stages,omitempty"`
+
+	// soakStartTime is when the present stage has finished its steps, if it has a soak.
+	//
+	// +optional
+	SoakStartTime *metav1.Time `json:"soakStartTime,omitempty"`
+
+	// completedRevisions are the last revisions that all stages have completed.
+	//
+	// +optional
+	// +listType=atomic
+	CompletedRevisions []int64 `json:"completedRevisions,omitempty"`
+
+	// proven says that the revision has the content of a completed one, and so needs no soak and no approval.
+	//
+	// +optional
+	Proven bool `json:"proven,omitempty"`
 
 	// instances counts the instances of each revision.
 	//

@@ -44,6 +44,17 @@ func Schema(current, target *v1alpha1.Schema, limits budget.Limits) *v1alpha1.Sc
 	return &next
 }
 
+// Spec is a blueprint's spec after a rollback to the graph of a revision.
+func Spec(current, graph v1alpha1.ResourceGraphDefinitionSpec) v1alpha1.ResourceGraphDefinitionSpec {
+	spec := engine.WithGraph(current, graph)
+	spec.Schema = Schema(current.Schema, spec.Schema, budget.Limits{})
+	spec.DefaultInstance = current.DefaultInstance       // a rollback neither fills workspaces, nor stops that
+	if spec.DefaultClaims == v1alpha1.DefaultClaimsAll { // a rollback must not widen bindings
+		spec.DefaultClaims = current.DefaultClaims
+	}
+	return spec
+}
+
 // servedAgain serves the versions that target has served: their clients are what a rollback is for.
 func servedAgain(versions []v1alpha1.PreviousVersion, target *v1alpha1.Schema) []v1alpha1.PreviousVersion {
 	versions = slices.Clone(versions)
