@@ -299,7 +299,7 @@ func (r *Result) WouldChangeChildren() bool {
 		for _, child := range r.Plan.Nodes[i].Children {
 			switch live := r.Seen[child.Key]; {
 			case live == nil && child.Run.CleanedUp:
-			case live != nil && hashOf(live) == hashOf(child.Object):
+			case live != nil && (child.Run.CleanedUp || hashOf(live) == hashOf(child.Object)):
 				planned++
 			default:
 				return true

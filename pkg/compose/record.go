@@ -44,7 +44,8 @@ func (c *Composer) wrote(ctx context.Context, request Request, a attempt, live *
 	switch {
 	case live == nil:
 		c.changed(ctx, request, a.node, a.child.Key, created)
-		if existedBefore(request.Instance, a) {
+		isNextRun := a.child.Run.Hash != a.row.RunHash && a.row.RunHash != "" // as its author has asked
+		if existedBefore(request.Instance, a) && !isNextRun {
 			why := " was deleted"
 			if a.node.UpdatePolicy.Replaces() && a.row.LostUID == "" { // a replacement can take several passes
 				why += " or had to be replaced"

@@ -19,11 +19,12 @@ const maxRunResult = 2048
 
 // Run is what a plan knows of a child with updatePolicy RunOnce.
 type Run struct {
-	// Hash is that of the rendered template, without krop's marks.
+	// Hash is that of the rendered template, without krop's marks. See repeatSeparator for what may follow.
 	Hash string
 	// Outdated says that the observed child was made from another template.
 	Outdated bool
-	// CleanedUp says that the child has finished, and is gone or going. Then Child.Observed only stands in for it.
+	// CleanedUp says that the child has finished, and is gone or going, or is not repeated for its new template. Then
+	// Child.Observed only stands in for it.
 	CleanedUp bool
 }
 
@@ -35,7 +36,7 @@ func runOf(node *Node, object *unstructured.Unstructured) Run {
 	if node.BeforeDeletion > 0 {
 		return Run{Hash: stepRun}
 	}
-	return Run{Hash: hashJSON(node.WithExternal(object, nil).Object)}
+	return Run{Hash: hashOfRun(node.WithExternal(object, nil))}
 }
 
 // planRun completes the child's Run.
@@ -48,7 +49,9 @@ func (p *planner) planRun(node *NodePlan, child *Child) {
 	if row.RunHash == child.Run.Hash {
 		result = row.RunResult
 	}
-	if live != nil {
+	if hash, kept := node.unrepeated(row, live, child.Run.Hash); kept != "" {
+		child.Run.Hash, result = hash, kept
+	} else if live != nil {
 		child.Run.Outdated = child.HasOtherTemplate(live)
 		if child.Run.Outdated || live.GetDeletionTimestamp() == nil {
 			return
@@ -134,7 +137,10 @@ func (p *Plan) describeRun(row *v1alpha1.ComposedResource, before v1alpha1.Compo
 	}
 	if child.Run.CleanedUp {
 		row.UID, row.Creation, row.RunResult = before.UID, before.Creation, cmp.Or(row.RunResult, before.RunResult)
-		row.Message = cmp.Or(row.Message, "has finished, and was cleaned up")
+		row.RunHash = child.Run.Hash
+		if live := p.observed[child.Key]; live == nil || live.GetDeletionTimestamp() != nil {
+			row.Message = cmp.Or(row.Message, "has finished, and was cleaned up")
+		}
 	}
 	// readyWhen would wait forever for a failed run, and a run that was cleaned up has not been checked by its row yet.
 	isUnchecked := row.Reason == v1alpha1.ReasonNotChecked
@@ -226,7 +232,7 @@ func (p *Plan) RepeatsRun(row v1alpha1.ComposedResource) Repetition {
 	}
 	for _, child := range node.Children {
 		isSame := child.Key == row.Key()
-		if isSame && child.Run.Hash != row.RunHash {
+		if isSame && child.Run.Hash != row.RunHash && !child.Run.CleanedUp {
 			return Repeats
 		}
 		if !isSame && !node.Collection { // under another name

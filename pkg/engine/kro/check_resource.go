@@ -26,7 +26,7 @@ func (x *checker) compileResource(r *resource) *node {
 	}
 	axes, env := x.compileForEach(r, n)
 	n.ExternalFields = x.externalFields(r)
-	fields := append(x.compileTemplate(r, n, env), x.compileGenerate(r, n, env)...)
+	fields := slices.Concat(x.compileTemplate(r, n, env), x.compileGenerate(r, n, env), x.compileRepeatOn(r, n, env))
 	include := x.compileBooleans(site{resource: r, env: x.env, role: "includeWhen"}, r.IncludeWhen)
 	n.include = compiledOf(include)
 	n.ready = compiledOf(x.compileBooleans(x.readySite(r), r.ReadyWhen))

@@ -59,7 +59,9 @@ func (c *compilation) guardedReads(graph *compiledGraph, ordered []engine.Node) 
 		for name := range unguardedReads(r.Resource).Delete(r.Optional...) {
 			maps.Copy(all, conditions[v1alpha1.NodeID(name)])
 		}
-		if i := slices.IndexFunc(required, addsCondition); i >= 0 {
+		// A copy of what the consumer may name is meant to be left out with that.
+		isUnexpected := func(id v1alpha1.NodeID) bool { return addsCondition(id) && !c.mayBeCopyOf(r, id) }
+		if i := slices.IndexFunc(required, isUnexpected); i >= 0 {
 			warnings = append(warnings, engine.Warning{Field: r.path.String(), Message: c.about(r, "", fmt.Sprintf(
 				"it is left out whenever resource %[1]q is, although it only reads that behind a condition or with ?. "+
 					"Add optional: [%[1]s] to this resource, or repeat that includeWhen here", required[i]))})
@@ -117,4 +119,10 @@ func isGuarded(variable celast.NavigableExpr) bool {
 			return true
 		}
 	}
+}
+
+func (c *compilation) mayBeCopyOf(r *resource, id v1alpha1.NodeID) bool {
+	return slices.ContainsFunc(c.resources, func(original *resource) bool {
+		return original.ID == string(id) && original.ExternalRef != nil && original.gvk() == r.gvk()
+	})
 }

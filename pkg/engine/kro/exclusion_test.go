@@ -44,3 +44,17 @@ spec:
 		}
 	}
 }
+
+func TestTheCopyOfAnObjectThatMayBeUnnamedGetsNoWarning(t *testing.T) {
+	program := compiled(t, blueprintFromYAML(t, []byte(`
+metadata: {name: copying}
+spec:
+  schema: {kind: Copying, apiVersion: v1, group: example.org, spec: {name: string}}
+  resources:
+  - {id: own, includeWhen: ["${has(schema.spec.name)}"], externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.spec.name}"}}}
+  - {id: copy, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: copy}, data: "${own.?data}"}}
+`)))
+	if len(program.Warnings) > 0 {
+		t.Error(program.Warnings)
+	}
+}

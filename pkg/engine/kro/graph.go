@@ -49,6 +49,8 @@ type node struct {
 	ready    []*expression
 	axes     []axis
 	renewals []renewal
+	// repeatOn has no key. Its text is empty if the resource has none.
+	repeatOn renewal
 	// after are the nodes that it waits for unless they are left out.
 	after []v1alpha1.NodeID
 	// follows are the nodes that the author has named in after. Their status must not be outdated either.
@@ -176,7 +178,7 @@ func (g *compiledGraph) expressions() []*expression {
 		for _, axis := range n.axes {
 			all = append(all, axis.list)
 		}
-		for _, renewal := range n.renewals {
+		for _, renewal := range append(slices.Clip(n.renewals), n.repeatOn) {
 			if renewal.expression != nil {
 				all = append(all, renewal.expression)
 			}

@@ -87,6 +87,9 @@ func (ev *evaluation) renderOne(n *node, scope *scope, shared map[string]ref.Val
 	if n.Namespaced && !n.Selects && out.GetNamespace() == "" {
 		out.SetNamespace(ev.instance.GetNamespace())
 	}
+	if err := ev.renderRepeatOn(n, scope, out); err != nil {
+		return nil, err
+	}
 	return out, ev.renderGenerated(n, scope, out)
 }
 

@@ -79,6 +79,7 @@ func (x *expansion) inResource(path *field.Path, r *v1alpha1.Resource) {
 		generated.RenewOn = x.inText(child(path.Child("generate"), key).Child("renewOn"), generated.RenewOn)
 		r.Generate[key] = generated
 	}
+	r.RepeatOn = x.inText(path.Child("repeatOn"), r.RepeatOn)
 	if r.ExternalRef != nil {
 		at, metadata := path.Child("externalRef", "metadata"), &r.ExternalRef.Metadata
 		metadata.Name = x.inText(at.Child("name"), metadata.Name)

@@ -85,7 +85,7 @@ var table = map[string]Entry{
 
 	// Pods. The reader can't see which fields the blueprint passes on to them.
 	v1alpha1.ReasonUnschedulable: {
-		Phrase: "unschedulable", Class: PodFault, Advice: Advice{"If your instance sets a size or a placement, choose one that fits.", RepairPod},
+		Phrase: "unschedulable", Class: PodFault, Advice: Advice{"The host may lack a node for now. If that lasts, and your instance sets a size or a placement, choose one that fits.", RepairPod},
 	},
 	v1alpha1.ReasonImageNotPulled: {
 		Phrase: "image not pulled", Class: PodFault, Advice: Advice{"If your instance names an image or a version, check it.", RepairPod},

@@ -395,6 +395,12 @@ type Resource struct {
 	// +optional
 	UpdatePolicy UpdatePolicy `json:"updatePolicy,omitempty"`
 
+	// repeatOn is a text that may hold ${} expressions, for updatePolicy RunOnce. A run that has succeeded is repeated whenever its
+	// result changes, and for no other change of the template.
+	//
+	// +optional
+	RepeatOn string `json:"repeatOn,omitempty"`
+
 	// beforeDeletion makes krop create the object when the instance is deleted, as for a last backup. The other children stay until it
 	// is ready. Then it is released, unless it is a Job. If it fails, the instance's data becomes orphans.
 	//

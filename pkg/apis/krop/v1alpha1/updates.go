@@ -19,3 +19,6 @@ func (p UpdatePolicy) Replaces() bool { return p == UpdateReplace || p == Update
 
 // FinalizerRun keeps a child with UpdateRunOnce on the host until krop has stored how it has ended.
 const FinalizerRun = Prefix + "run-once"
+
+// AnnotationRepeatOn has a hash of the result of repeatOn for which a child with UpdateRunOnce was created.
+const AnnotationRepeatOn = Prefix + "repeat-on"
