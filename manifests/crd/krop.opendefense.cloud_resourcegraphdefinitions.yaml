@@ -566,6 +566,11 @@ spec:
                       items:
                         type: string
                       type: array
+                    repeatOn:
+                      description: |-
+                        repeatOn is a text that may hold ${} expressions, for updatePolicy RunOnce. A run that has succeeded is repeated whenever its
+                        result changes, and for no other change of the template.
+                      type: string
                     shared:
                       description: |-
                         shared says that all consumers may read whatever the externalRef finds in the provider's workspace or on the host. For
@@ -618,6 +623,25 @@ spec:
                 description: rollout says how instances get a new revision of the
                   blueprint.
                 properties:
+                  approval:
+                    description: approval is set by krop rollout approve.
+                    properties:
+                      revision:
+                        description: revision is the only one that the approval counts
+                          for.
+                        format: int64
+                        type: integer
+                      stages:
+                        description: stages are the names of the approved stages.
+                        items:
+                          type: string
+                        maxItems: 11
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - revision
+                    - stages
+                    type: object
                   maxFailedConsumers:
                     description: |-
                       maxFailedConsumers is how many consumers may have instances that fail with the new revision before the rollout stops. The
@@ -643,6 +667,53 @@ spec:
                       from the first step.
                     format: date-time
                     type: string
+                  stages:
+                    description: |-
+                      stages divide the instances into groups that get a new revision one after another. The steps run inside each. An instance
+                      belongs to the first stage that matches it, and those that match none go last.
+                    items:
+                      description: RolloutStage is a group of instances that gets
+                        a new revision before the later ones.
+                      properties:
+                        name:
+                          description: name of the stage, such as staging.
+                          type: string
+                        namespaces:
+                          description: namespaces are patterns for an instance's namespace,
+                            such as test-*. Without the list, all namespaces match.
+                          items:
+                            maxLength: 63
+                            type: string
+                          maxItems: 100
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        needsApproval:
+                          description: needsApproval lets the stage begin only after
+                            krop rollout approve.
+                          type: boolean
+                        soak:
+                          description: soak is how long the stage's instances must
+                            work with a new revision before the next stage begins,
+                            such as 2h.
+                          type: string
+                        workspaces:
+                          description: |-
+                            workspaces are patterns for the path of an instance's workspace, such as root:*:staging. A * matches within one name of the
+                            path. Without the list, all workspaces match.
+                          items:
+                            maxLength: 512
+                            type: string
+                          maxItems: 100
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - name
+                      type: object
+                    maxItems: 10
+                    type: array
+                    x-kubernetes-list-type: atomic
                   stepTimeout:
                     description: |-
                       stepTimeout is how long instances may take until they are ready again with the new revision, such as 5m. After that, the
@@ -1520,6 +1591,14 @@ spec:
                       instances while the rollout is stopped.
                     format: int64
                     type: integer
+                  completedRevisions:
+                    description: completedRevisions are the last revisions that all
+                      stages have completed.
+                    items:
+                      format: int64
+                      type: integer
+                    type: array
+                    x-kubernetes-list-type: atomic
                   failedConsumers:
                     description: |-
                       failedConsumers have an instance that failed with the revision. The rollout goes on without them, as far as
@@ -1609,21 +1688,103 @@ spec:
                       had before completedRevision. krop rollback returns to it.
                     format: int64
                     type: integer
+                  proven:
+                    description: proven says that the revision has the content of
+                      a completed one, and so needs no soak and no approval.
+                    type: boolean
                   revision:
                     description: revision is the revision that instances are moved
                       to.
                     format: int64
                     type: integer
+                  soakStartTime:
+                    description: soakStartTime is when the present stage has finished
+                      its steps, if it has a soak.
+                    format: date-time
+                    type: string
+                  stages:
+                    description: stages say how far each stage is. position and the
+                      other fields about steps are those of the stage that has begun
+                      last.
+                    items:
+                      description: StageStatus is the state of one stage.
+                      properties:
+                        completedRevision:
+                          description: completedRevision is the last revision that
+                            the stage has completed. Its new instances get it until
+                            a rollout reaches the stage.
+                          format: int64
+                          type: integer
+                        instances:
+                          description: instances is the number of its instances.
+                          format: int32
+                          type: integer
+                        name:
+                          description: name of the stage. The instances that match
+                            no stage are in one with the name rest.
+                          type: string
+                        selector:
+                          description: selector that the state was computed for.
+                          properties:
+                            namespaces:
+                              description: namespaces are patterns for an instance's
+                                namespace, such as test-*. Without the list, all namespaces
+                                match.
+                              items:
+                                maxLength: 63
+                                type: string
+                              maxItems: 100
+                              minItems: 1
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            workspaces:
+                              description: |-
+                                workspaces are patterns for the path of an instance's workspace, such as root:*:staging. A * matches within one name of the
+                                path. Without the list, all workspaces match.
+                              items:
+                                maxLength: 512
+                                type: string
+                              maxItems: 100
+                              minItems: 1
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          type: object
+                        state:
+                          description: state is Pending, NeedsApproval, Progressing,
+                            Soaking, Untried or Complete.
+                          enum:
+                          - Pending
+                          - NeedsApproval
+                          - Progressing
+                          - Soaking
+                          - Untried
+                          - Complete
+                          type: string
+                        workspaces:
+                          description: 'workspaces are the paths of their workspaces:
+                            the first ten, in alphabetical order.'
+                          items:
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - instances
+                      - name
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
                   startTime:
                     description: startTime is when the rollout began. A complete one
                       has none.
                     format: date-time
                     type: string
                   state:
-                    description: state is Complete, Progressing, Paused or Stopped.
+                    description: state is Complete, Progressing, Waiting, Paused or
+                      Stopped.
                     enum:
                     - Complete
                     - Progressing
+                    - Waiting
                     - Paused
                     - Stopped
                     type: string
