@@ -91,6 +91,10 @@ func TestExamplesAreValidWithoutAServer(t *testing.T) {
 		{"-f", examples + "postgres/blueprint.yaml", "--schemas", examples + "postgres/tests/kinds.yaml"},
 		{"-f", examples + "helm/blueprint.yaml", "--schemas", examples + "helm/tests/kinds.yaml"},
 		{"-f", examples + "regions/blueprint.yaml"},
+		{
+			"-f", examples + "web-service/databases.yaml", "-f", examples + "web-service/caches.yaml", "-f", examples + "web-service/webservices.yaml",
+			"--schemas", examples + "postgres/tests/kinds.yaml",
+		},
 		{"-f", examples + "function"},
 		{"-f", examples + "database/provider"},
 		{"-f", examples + "database/broken", "--schemas", examples + "database/provider/10-server-crd.yaml"},

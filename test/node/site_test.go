@@ -114,7 +114,7 @@ func (s site) startClient() {
 // rights are the manual's roles and bindings for this krop. Their names differ from those for other sites.
 func (s site) rights() string {
 	manifests := []string{edited(s.t, read(s.t, "examples/postgres/host.yaml"), "name: krop}", "name: '"+s.kropUser()+"'}")}
-	for _, name := range []string{"host", "workloads"} {
+	for _, name := range []string{"host", "workloads", "portforward", "exec"} {
 		manifests = append(manifests, s.host.run("krop manifests", name, "--krop-user="+s.kropUser()))
 	}
 	return edited(s.t, strings.Join(manifests, "\n---\n"), "name: krop-", "name: "+s.namespace+"-krop-")

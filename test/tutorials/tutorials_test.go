@@ -48,6 +48,13 @@ func TestLongThePostgresTutorialsWorkASecondTime(t *testing.T) {
 	)
 }
 
+// The web service has its own playground, since another example has a blueprint with the name caches too.
+func TestLongTheWebServiceWorksAsShown(t *testing.T) {
+	dir := unpack(t, "*")
+	startPlayground(t, dir, "--operators")
+	newReader(t, dir).follow(lesson{page: "examples/web-service/README.md"})
+}
+
 func TestLongTheExamplesWorkAsShown(t *testing.T) {
 	dir := unpack(t, "*")
 	startPlayground(t, dir, "--operators")
