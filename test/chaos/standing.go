@@ -139,7 +139,10 @@ func (r *run) tidy(ctx context.Context) error {
 			}
 			for i := range items {
 				remaining[string(items[i].GetUID())] = true
-				if _, released := items[i].GetAnnotations()[v1alpha1.AnnotationReleasedBy]; released {
+				_, released := items[i].GetAnnotations()[v1alpha1.AnnotationReleasedBy]
+				// Its consent names one provider, and its consumer may bind the other next.
+				isUnclaimed := items[i].GetAnnotations()[v1alpha1.AnnotationAdoptableBy] != "" && items[i].GetLabels()[v1alpha1.LabelInstanceUID] == ""
+				if released || isUnclaimed {
 					r.ledger.ask(ofUID(string(items[i].GetUID())))
 					left[p] = append(left[p], fmt.Sprintf("/api/v1/namespaces/%s/%s/%s", items[i].GetNamespace(), of.resource, items[i].GetName()))
 				}
