@@ -3,13 +3,13 @@ package ui
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -29,15 +29,13 @@ var (
 
 // blueprintSummary is a row in the list of blueprints.
 type blueprintSummary struct {
-	Name      string                 `json:"name"`
-	Kind      string                 `json:"kind"`
-	Export    string                 `json:"export,omitempty"`
-	Ready     metav1.ConditionStatus `json:"ready"`
-	Message   string                 `json:"message,omitempty"`
-	Revision  int64                  `json:"revision,omitempty"`
-	CreatedAt metav1.Time            `json:"createdAt"`
-
-	NotReady *v1alpha1.NotReadyInstances `json:"notReady,omitempty"`
+	Name      string      `json:"name"`
+	Kind      string      `json:"kind"`
+	Export    string      `json:"export,omitempty"`
+	Marks     []mark      `json:"marks"`
+	Revision  int64       `json:"revision,omitempty"`
+	Instances int64       `json:"instances"`
+	CreatedAt metav1.Time `json:"createdAt"`
 }
 
 type blueprintList struct {
@@ -52,6 +50,10 @@ type blueprintDetails struct {
 	Nodes      []blueprintNode    `json:"nodes"`
 	Edges      []graph.Edge       `json:"edges"`
 	Revisions  []revision         `json:"revisions"`
+
+	NotReady *v1alpha1.NotReadyInstances `json:"notReady,omitempty"`
+	// Stages are status.rollout.stages.
+	Stages json.RawMessage `json:"stages,omitempty"`
 }
 
 // blueprintNode is a resource of a blueprint.
@@ -85,7 +87,8 @@ type revision struct {
 
 // blueprints lists the blueprints of the workspace.
 func (s *Server) blueprints(_ *http.Request, f *follower) (func(context.Context) (any, error), error) {
-	followed := f.follow(s.reader.Objects.Resource(blueprintResource), "", nil)
+	followed := f.follow(nil, source{client: s.reader.Objects.Resource(blueprintResource)})
+	knownPaths := kcp.ConsumerPaths{}
 	return func(ctx context.Context) (any, error) {
 		found, problem := followed.objects(ctx)
 		out := blueprintList{Blueprints: []blueprintSummary{}}
@@ -94,7 +97,9 @@ func (s *Server) blueprints(_ *http.Request, f *follower) (func(context.Context)
 			if err != nil {
 				return nil, err
 			}
-			out.Blueprints = append(out.Blueprints, summarize(known))
+			summary := summarize(known)
+			s.pathsOf(ctx, knownPaths, func() *v1alpha1.ResourceGraphDefinition { return known }).inMarks(summary.Marks)
+			out.Blueprints = append(out.Blueprints, summary)
 		}
 		slices.SortFunc(out.Blueprints, func(a, b blueprintSummary) int { return cmp.Compare(a.Name, b.Name) })
 		return out, problem
@@ -104,13 +109,10 @@ func (s *Server) blueprints(_ *http.Request, f *follower) (func(context.Context)
 func summarize(blueprint *v1alpha1.ResourceGraphDefinition) blueprintSummary {
 	out := blueprintSummary{
 		Name: blueprint.Name, Export: blueprint.Status.ExportedAPI, Revision: blueprint.Status.Revision,
-		Ready: metav1.ConditionUnknown, CreatedAt: blueprint.CreationTimestamp, NotReady: blueprint.Status.NotReady,
+		Marks: blueprintMarks(blueprint), Instances: blueprint.Status.Instances, CreatedAt: blueprint.CreationTimestamp,
 	}
 	if blueprint.Spec.Schema != nil {
 		out.Kind = blueprint.Spec.Schema.Kind
-	}
-	if ready := meta.FindStatusCondition(blueprint.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		out.Ready, out.Message = ready.Status, ready.Message
 	}
 	return out
 }
@@ -121,29 +123,52 @@ func (s *Server) blueprint(r *http.Request, f *follower) (func(context.Context) 
 	if name == "" {
 		return nil, errors.New("the name of a blueprint is required")
 	}
-	blueprints := f.follow(s.reader.Objects.Resource(blueprintResource), byName(name), nil)
-	revisions := f.follow(s.reader.Objects.Resource(revisionResource), "", withoutGraph)
+	blueprints := f.follow(nil, s.named(blueprintResource, name))
+	revisions := f.follow(withoutGraph, source{client: s.reader.Objects.Resource(revisionResource)})
 	var instances *followed
-	paths := workspacePaths{}
+	knownPaths := kcp.ConsumerPaths{}
 	return func(ctx context.Context) (any, error) {
-		blueprint, problem := only[v1alpha1.ResourceGraphDefinition](ctx, blueprints, "blueprint", name)
-		if blueprint == nil {
+		object, problem := onlyObject(ctx, blueprints, "blueprint", name)
+		if object == nil {
 			return nil, problem
 		}
-		paths.name(ctx, s.rest, blueprint)
+		blueprint, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](object)
+		if err != nil {
+			return nil, err
+		}
 		out, err := draw(blueprint)
 		if err != nil {
 			return nil, err
 		}
+		if out.Stages, err = stagesOf(object); err != nil {
+			return nil, err
+		}
+		paths := s.pathsOf(ctx, knownPaths, func() *v1alpha1.ResourceGraphDefinition { return blueprint })
+		paths.inMarks(out.Blueprint.Marks)
+		paths.inConditions(out.Conditions)
+		paths.inNotReady(out.NotReady)
 		if instances == nil && blueprint.Status.ExportedAPI != "" {
 			if instances, err = s.followConsumers(f, blueprint); err != nil {
 				return nil, err
 			}
 		}
 		stored, err := revisions.objects(ctx)
-		out.Revisions = describeRevisions(name, stored, count(ctx, instances))
+		counts := count(ctx, instances)
+		if counts == nil && blueprint.Status.Instances == 0 { // without a binding, kcp has no list to ask for
+			counts = map[int64]int{}
+		}
+		out.Revisions = describeRevisions(name, stored, counts)
 		return out, cmp.Or(problem, err)
 	}, nil
+}
+
+// stagesOf is nil for a blueprint without stages.
+func stagesOf(blueprint *unstructured.Unstructured) (json.RawMessage, error) {
+	stages, found, err := unstructured.NestedSlice(blueprint.Object, "status", "rollout", "stages")
+	if err != nil || !found {
+		return nil, err
+	}
+	return json.Marshal(stages)
 }
 
 // withoutGraph takes off what a list of revisions doesn't show.
@@ -158,7 +183,9 @@ func draw(blueprint *v1alpha1.ResourceGraphDefinition) (*blueprintDetails, error
 	if err != nil {
 		return nil, err
 	}
-	out := &blueprintDetails{Blueprint: summarize(blueprint), Conditions: g.Conditions, Nodes: []blueprintNode{}, Edges: g.Edges}
+	out := &blueprintDetails{
+		Blueprint: summarize(blueprint), Conditions: g.Conditions, Nodes: []blueprintNode{}, Edges: g.Edges, NotReady: blueprint.Status.NotReady,
+	}
 	for i, resource := range blueprint.Spec.Resources {
 		text, err := yaml.Marshal(resource)
 		if err != nil {
@@ -184,10 +211,9 @@ func (s *Server) followConsumers(f *follower, blueprint *v1alpha1.ResourceGraphD
 	if err != nil {
 		return nil, err
 	}
-	return f.follow(instances, "", onlyRevision), nil
+	return f.follow(onlyRevision, source{client: instances}), nil
 }
 
-// onlyRevision leaves an instance what it takes to count it.
 // onlyRevision keeps what is counted. Instances of several workspaces may have one name, so that it gets the workspace in front.
 func onlyRevision(instance *unstructured.Unstructured) {
 	instance.SetName(logicalcluster.From(instance).String() + "/" + instance.GetName())

@@ -41,6 +41,7 @@ func (s *Server) catalog(r *http.Request) (*catalog, error) {
 	if err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) { // a connected cluster has no bindings
 		out.Problems = append(out.Problems, err.Error())
 	}
+	mayListBindings := !apierrors.IsForbidden(err)
 	named := slices.Concat(r.URL.Query()["workspace"], s.catalogs)
 	all := slices.Concat(named, bound)
 	for i, workspace := range all {
@@ -48,6 +49,9 @@ func (s *Server) catalog(r *http.Request) (*catalog, error) {
 			continue
 		}
 		found, err := client.List(r.Context(), workspace)
+		if !mayListBindings {
+			markServed(found, out.Kinds)
+		}
 		switch isNamed := i < len(named); {
 		case err != nil && (isNamed || !apierrors.IsForbidden(err)):
 			out.Providers = append(out.Providers, provider{Workspace: workspace, Problem: err.Error()})
@@ -58,10 +62,21 @@ func (s *Server) catalog(r *http.Request) (*catalog, error) {
 	return out, nil
 }
 
+// markServed takes an offering as bound if the workspace has its kind.
+func markServed(offered []offerings.Offering, kinds []servedkinds.Kind) {
+	for i, offering := range offered {
+		offered[i].Bound = slices.ContainsFunc(kinds, func(kind servedkinds.Kind) bool {
+			return kind.Group == offering.Group && kind.Resource == offering.Resource
+		})
+	}
+}
+
 // bindingPlan is what binding an offering would grant.
 type bindingPlan struct {
 	*offerings.Plan
 	Digest string `json:"digest"`
+	// Added has the result of Step.Added for each export.
+	Added map[string][]string `json:"added"`
 }
 
 // bindRequest is the user's answer to a bindingPlan.
@@ -89,7 +104,11 @@ func (s *Server) claims(r *http.Request) (*bindingPlan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &bindingPlan{Plan: plan, Digest: plan.Digest()}, nil
+	out := &bindingPlan{Plan: plan, Digest: plan.Digest(), Added: map[string][]string{}}
+	for _, step := range plan.Steps {
+		out.Added[step.Export] = step.Added()
+	}
+	return out, nil
 }
 
 // bind accepts only the claims that the user has seen. It returns the warnings that are new.

@@ -34,7 +34,7 @@ func TestInstancesOfOneNameAreCountedInEachWorkspace(t *testing.T) {
 		t.Fatal(err)
 	}
 	widgets := client.Resource(schema.GroupVersionResource{Group: "example.org", Version: "v1", Resource: "widgets"})
-	if found := count(t.Context(), newFollower(t.Context()).follow(widgets, "", onlyRevision)); found[3] != 2 {
+	if found := count(t.Context(), newFollower(t.Context()).follow(onlyRevision, source{client: widgets})); found[3] != 2 {
 		t.Errorf("counted %v, want 2 of revision 3", found)
 	}
 }

@@ -16,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/internal/client/servedkinds"
@@ -65,7 +64,7 @@ var untilDescribed = wait.Backoff{Duration: 250 * time.Millisecond, Steps: 20}
 // form is for an order, unless the request names an instance.
 func (s *Server) form(r *http.Request) (*form, error) {
 	query, out := r.URL.Query(), &form{}
-	err := retry.OnError(untilDescribed, func(err error) bool { return errors.Is(err, servedkinds.ErrNotServed) }, func() (err error) {
+	err := retryWhile(untilDescribed, func(err error) bool { return errors.Is(err, servedkinds.ErrNotServed) }, func() (err error) {
 		out.Kind, err = s.kinds.Find(metav1.GroupVersionResource{Group: query.Get("group"), Version: query.Get("version"), Resource: query.Get("resource")})
 		return err
 	})
@@ -74,7 +73,7 @@ func (s *Server) form(r *http.Request) (*form, error) {
 	}
 	out.Schema, out.Draft.GroupVersionResource = out.Kind.Spec, out.Kind.GroupVersionResource
 	if out.Kind.Namespaced {
-		out.Draft.Metadata.Namespace = cmp.Or(query.Get("namespace"), s.defaultNamespace, metav1.NamespaceDefault)
+		out.Draft.Metadata.Namespace = cmp.Or(query.Get("namespace"), s.ownNamespace())
 	}
 	if out.Draft.Metadata.Name = query.Get("name"); out.Draft.Metadata.Name == "" {
 		return out, nil

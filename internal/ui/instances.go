@@ -3,59 +3,96 @@ package ui
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/client/graph"
+	"go.opendefense.cloud/krop/internal/client/servedkinds"
 )
 
 // instanceList is what the list of instances shows.
 type instanceList struct {
-	Instances []graph.Instance `json:"instances"`
-	Problems  []string         `json:"problems,omitempty"`
+	Instances []shownInstance `json:"instances"`
+	// Namespace is that of --namespace, or else the kubeconfig's.
+	Namespace string `json:"namespace"`
+	// Narrowed says that the list has only that namespace, for some kinds or all.
+	Narrowed bool `json:"narrowed,omitempty"`
+	// Forbidden are the kinds that the user may not list.
+	Forbidden []servedkinds.Kind `json:"forbidden,omitempty"`
 }
 
 // instances lists all instances of the workspace, each in its highest version. Like kubectl, it lists cluster-scoped ones in any namespace.
 func (s *Server) instances(_ *http.Request, f *follower) (func(context.Context) (any, error), error) {
-	followed := map[schema.GroupVersionResource]*followed{}
+	followed := map[metav1.GroupVersionResource]*followed{}
 	return func(ctx context.Context) (any, error) {
 		kinds, err := s.kinds.Preferred()
 		if err != nil {
 			return nil, err
 		}
 		for _, kind := range kinds {
-			if gvr := schema.GroupVersionResource(kind.GroupVersionResource); followed[gvr] == nil {
-				namespace := s.namespace
-				if !kind.Namespaced {
-					namespace = ""
-				}
-				followed[gvr] = f.follow(s.reader.Objects.Resource(gvr).Namespace(namespace), "", withoutRows)
+			if followed[kind.GroupVersionResource] == nil {
+				followed[kind.GroupVersionResource] = f.follow(withoutRows, s.sourcesOf(kind)...)
 			}
 		}
-		out := instanceList{Instances: []graph.Instance{}}
+		out := &instanceList{Instances: []shownInstance{}, Namespace: s.ownNamespace(), Narrowed: s.namespace != ""}
+		var problem error
 		for _, kind := range kinds {
-			gvr := schema.GroupVersionResource(kind.GroupVersionResource)
-			found, err := followed[gvr].objects(ctx)
-			if err != nil {
-				out.Problems = append(out.Problems, fmt.Sprintf("%s: %v", gvr.GroupResource(), err))
-			}
-			for _, instance := range found {
-				described, err := graph.Of(instance, graph.Options{Resource: gvr.Resource})
-				if err != nil {
-					return nil, err
-				}
-				out.Instances = append(out.Instances, described.Instance)
+			err := out.add(ctx, kind, followed[kind.GroupVersionResource])
+			// Old rows weigh more than missing ones.
+			if _, isStale := errors.AsType[*staleError](problem); err != nil && !isStale {
+				problem = fmt.Errorf("%s.%s: %w", kind.Resource, kind.Group, err)
 			}
 		}
 		slices.SortFunc(out.Instances, compareInstances)
-		return out, nil
+		return out, problem
 	}, nil
+}
+
+func (s *Server) ownNamespace() string {
+	return cmp.Or(s.namespace, s.defaultNamespace, metav1.NamespaceDefault)
+}
+
+// sourcesOf has the kubeconfig's namespace for a user who may not list all.
+func (s *Server) sourcesOf(kind servedkinds.Kind) []source {
+	all := s.reader.Objects.Resource(schema.GroupVersionResource(kind.GroupVersionResource))
+	own := source{client: all.Namespace(s.ownNamespace())}
+	switch {
+	case !kind.Namespaced:
+		return []source{{client: all}}
+	case s.namespace != "":
+		return []source{own}
+	default:
+		return []source{{client: all}, own}
+	}
+}
+
+// add returns an error if the kind's instances are missing or old.
+func (l *instanceList) add(ctx context.Context, kind servedkinds.Kind, instances *followed) error {
+	found, problem := instances.objects(ctx)
+	if apierrors.IsForbidden(problem) {
+		l.Forbidden = append(l.Forbidden, kind)
+		return nil
+	}
+	if instances.hasFallenBack() {
+		l.Narrowed = true
+	}
+	for _, instance := range found {
+		described, err := graph.Of(instance, graph.Options{Resource: kind.Resource})
+		if err != nil {
+			return err
+		}
+		l.Instances = append(l.Instances, showInstance(described.Instance, instance))
+	}
+	return problem
 }
 
 // withoutRows takes the inventories off instances that are only listed: most of their size.
@@ -65,7 +102,7 @@ func withoutRows(instance *unstructured.Unstructured) {
 	unstructured.RemoveNestedField(instance.Object, "spec")
 }
 
-func compareInstances(a, b graph.Instance) int {
+func compareInstances(a, b shownInstance) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name), cmp.Compare(a.APIVersion, b.APIVersion))
 }
 
@@ -105,17 +142,9 @@ func (s *Server) followInstance(r *http.Request, f *follower) (func(context.Cont
 	if err != nil {
 		return nil, of, err
 	}
-	followed := f.follow(s.reader.Objects.Resource(of.GroupVersionResource).Namespace(of.namespace), byName(of.name), nil)
+	followed := f.follow(nil, source{client: s.reader.Objects.Resource(of.GroupVersionResource).Namespace(of.namespace), name: of.name})
 	return func(ctx context.Context) (*unstructured.Unstructured, error) {
-		found, err := followed.objects(ctx)
-		switch {
-		case len(found) > 0:
-			return found[0], err
-		case err != nil:
-			return nil, err
-		default:
-			return nil, fmt.Errorf("%s %q does not exist", of.GroupResource(), of.name)
-		}
+		return onlyObject(ctx, followed, of.GroupResource().String(), of.name)
 	}, of, nil
 }
 
@@ -135,6 +164,7 @@ func (s *Server) instance(r *http.Request, f *follower) (func(context.Context) (
 			return nil, err
 		}
 		shown := explain(out, func(of graph.Instance) string { return s.exportOf(ctx, of) })
+		shown.Instance = showInstance(out.Instance, instance)
 		shown.Overview, err = overviewOf(instance)
 		return shown, cmp.Or(problem, err)
 	}, nil

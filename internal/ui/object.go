@@ -123,22 +123,21 @@ func (s *Server) followObject(f *follower, node graph.Node) *objectFollower {
 	// Events of objects without a namespace are in the default one.
 	events := s.reader.Objects.Resource(corev1.SchemeGroupVersion.WithResource("events")).Namespace(cmp.Or(node.Namespace, metav1.NamespaceDefault))
 	ofObject := fields.Set{"involvedObject.name": node.Name, "involvedObject.kind": node.Kind}.String()
-	return &objectFollower{node: node, object: f.follow(objects, byName(node.Name), redact), events: f.follow(events, ofObject, nil)}
+	return &objectFollower{
+		node: node, object: f.follow(redact, source{client: objects, name: node.Name}), events: f.follow(nil, source{client: events, fields: ofObject}),
+	}
 }
 
 func (o *objectFollower) details(ctx context.Context) (any, error) {
-	found, err := o.object.objects(ctx)
-	if len(found) == 0 {
-		if err == nil {
-			err = fmt.Errorf("%s %q does not exist", o.node.Resource, o.node.Name)
-		}
+	found, err := onlyObject(ctx, o.object, o.node.Resource, o.node.Name)
+	if found == nil {
 		return nil, err
 	}
-	text, yamlErr := yaml.Marshal(found[0].Object)
+	text, yamlErr := yaml.Marshal(found.Object)
 	if yamlErr != nil {
 		return nil, yamlErr
 	}
-	conditions, _ := engine.StatusConditions(found[0]) // those of other controllers may have another form
+	conditions, _ := engine.StatusConditions(found) // those of other controllers may have another form
 	return details{YAML: string(text), Conditions: conditions, Events: o.recentEvents(ctx)}, err
 }
 

@@ -4,30 +4,26 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
 var operationResource = v1alpha1.GroupVersion.WithResource("operations")
 
 // operationSummary is a row in the list of operations.
 type operationSummary struct {
-	Name      string                 `json:"name"`
-	Blueprint string                 `json:"blueprint,omitempty"`
-	Trigger   string                 `json:"trigger"`
-	Ready     metav1.ConditionStatus `json:"ready"`
-	Message   string                 `json:"message,omitempty"`
-	Suspended bool                   `json:"suspended,omitempty"`
-	Throttled bool                   `json:"throttled,omitempty"`
-	LastRun   *v1alpha1.LastRun      `json:"lastRun,omitempty"`
-	Next      *metav1.Time           `json:"next,omitempty"`
+	Name      string            `json:"name"`
+	Blueprint string            `json:"blueprint,omitempty"`
+	Trigger   string            `json:"trigger"`
+	Marks     []mark            `json:"marks"`
+	LastRun   *v1alpha1.LastRun `json:"lastRun,omitempty"`
+	Next      *metav1.Time      `json:"next,omitempty"`
 }
 
 type operationList struct {
@@ -45,7 +41,8 @@ type operationDetails struct {
 
 // operations lists the operations of the workspace.
 func (s *Server) operations(_ *http.Request, f *follower) (func(context.Context) (any, error), error) {
-	followed := f.follow(s.reader.Objects.Resource(operationResource), "", nil)
+	followed := f.follow(nil, source{client: s.reader.Objects.Resource(operationResource)})
+	knownPaths := kcp.ConsumerPaths{}
 	return func(ctx context.Context) (any, error) {
 		found, problem := followed.objects(ctx)
 		out := operationList{Operations: []operationSummary{}}
@@ -54,7 +51,9 @@ func (s *Server) operations(_ *http.Request, f *follower) (func(context.Context)
 			if err != nil {
 				return nil, err
 			}
-			out.Operations = append(out.Operations, summarizeOperation(operation))
+			summary := summarizeOperation(operation)
+			s.pathsOfOperation(ctx, knownPaths, operation.Name).inMarks(summary.Marks)
+			out.Operations = append(out.Operations, summary)
 		}
 		slices.SortFunc(out.Operations, func(a, b operationSummary) int { return cmp.Compare(a.Name, b.Name) })
 		return out, problem
@@ -67,9 +66,10 @@ func (s *Server) operation(r *http.Request, f *follower) (func(context.Context) 
 	if name == "" {
 		return nil, errors.New("the name of an operation is required")
 	}
-	operations := f.follow(s.reader.Objects.Resource(operationResource), byName(name), nil)
+	operations := f.follow(nil, s.named(operationResource, name))
 	label := (&v1alpha1.Operation{ObjectMeta: metav1.ObjectMeta{Name: name}}).Label()
 	runs := s.followRuns(f, v1alpha1.LabelOperation+"="+label+",!"+v1alpha1.LabelParentRun)
+	knownPaths := kcp.ConsumerPaths{}
 	return func(ctx context.Context) (any, error) {
 		operation, problem := only[v1alpha1.Operation](ctx, operations, "operation", name)
 		if operation == nil {
@@ -79,34 +79,23 @@ func (s *Server) operation(r *http.Request, f *follower) (func(context.Context) 
 		for _, step := range operation.Spec.Steps {
 			out.Steps = append(out.Steps, pipelineStep{Name: step.Name, Function: step.Function})
 		}
+		paths := s.pathsOfOperation(ctx, knownPaths, name)
+		paths.inMarks(out.Operation.Marks)
+		paths.inConditions(out.Conditions)
 		var err error
-		out.Runs, err = summarizeRuns(ctx, runs)
+		out.Runs, err = summarizeRuns(ctx, runs, paths)
 		slices.SortStableFunc(out.Runs, func(a, b runSummary) int { return b.Time.Compare(a.Time.Time) })
 		return out, cmp.Or(problem, err)
 	}, nil
 }
 
-// only returns the one object that is followed, and an error if there is none or it may be out of date.
-func only[T any](ctx context.Context, objects *followed, kind, name string) (*T, error) {
-	found, problem := objects.objects(ctx)
-	if len(found) == 0 {
-		return nil, cmp.Or(problem, fmt.Errorf("%s %q does not exist", kind, name))
-	}
-	object, err := v1alpha1.Decode[T](found[0])
-	return object, cmp.Or(err, problem)
-}
-
 func summarizeOperation(operation *v1alpha1.Operation) operationSummary {
 	spec, status := operation.Spec, operation.Status
 	out := operationSummary{
-		Name: operation.Name, Trigger: triggerOf(operation), Ready: metav1.ConditionUnknown, LastRun: status.LastRun, Next: status.NextScheduleTime,
-		Suspended: spec.Suspend, Throttled: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionThrottled),
+		Name: operation.Name, Trigger: triggerOf(operation), Marks: operationMarks(operation), LastRun: status.LastRun, Next: status.NextScheduleTime,
 	}
 	if spec.For != nil {
 		out.Blueprint = spec.For.Blueprint
-	}
-	if ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		out.Ready, out.Message = ready.Status, ready.Message
 	}
 	return out
 }

@@ -24,6 +24,10 @@ type outcome struct {
 	// Outdated says that the instance no longer has the draft's base.
 	Outdated bool `json:"outdated,omitempty"`
 	Saved    bool `json:"saved,omitempty"`
+	// Unanswered says that the error is no verdict on the draft.
+	Unanswered bool `json:"unanswered,omitempty"`
+	// MayBeSaved says that the write itself got no clear answer.
+	MayBeSaved bool `json:"mayBeSaved,omitempty"`
 	// Fields are those of the instance that an edit changes.
 	Fields    []v1alpha1.FieldChange `json:"fields,omitempty"`
 	Children  []childChange          `json:"children,omitempty"`

@@ -62,6 +62,8 @@ type inside struct {
 	Catalog bool `json:"catalog,omitempty"`
 	// Writes says whether the user can bind, order and edit.
 	Writes bool `json:"writes,omitempty"`
+	// Problem says why the workspace can't be read.
+	Problem *problem `json:"problem,omitempty"`
 	// Reasons are those that say more than a state. page sets them.
 	Reasons map[string]shownReason `json:"reasons,omitempty"`
 }
@@ -89,6 +91,8 @@ func shownReasons() map[string]shownReason {
 // explained is a graph, with why the instance is not ready, as krop why says it.
 type explained struct {
 	*graph.Graph
+	// Instance takes the place of the graph's.
+	Instance shownInstance `json:"instance"`
 	Cause    string        `json:"cause,omitempty"`
 	Advice   *graph.Advice `json:"advice,omitempty"`
 	Overview *overview     `json:"overview,omitempty"`
@@ -100,7 +104,7 @@ func explain(g *graph.Graph, exportOf func(graph.Instance) string) *explained {
 	for _, step := range why.Path {
 		steps = append(steps, step.Message)
 	}
-	return &explained{Graph: g, Cause: strings.Join(steps, ": "), Advice: why.Advice}
+	return &explained{Graph: g, Instance: shownInstance{Instance: g.Instance}, Cause: strings.Join(steps, ": "), Advice: why.Advice}
 }
 
 // unknownExport is for pages that have no server to ask.

@@ -10,11 +10,10 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/client-go/dynamic"
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
 var runResource = v1alpha1.GroupVersion.WithResource("operationruns")
@@ -31,6 +30,8 @@ type runSummary struct {
 	Message   string                `json:"message,omitempty"`
 	Attempts  int32                 `json:"attempts,omitempty"`
 	Instances *v1alpha1.RunProgress `json:"instances,omitempty"`
+	Started   *metav1.Time          `json:"started,omitempty"`
+	Finished  *metav1.Time          `json:"finished,omitempty"`
 }
 
 // runDetails are what the page of one run shows.
@@ -56,8 +57,9 @@ func (s *Server) run(r *http.Request, f *follower) (func(context.Context) (any, 
 	if name == "" {
 		return nil, errors.New("the name of a run is required")
 	}
-	runs := f.follow(s.reader.Objects.Resource(runResource), byName(name), nil)
+	runs := f.follow(nil, s.named(runResource, name))
 	parts := s.followRuns(f, v1alpha1.LabelParentRun+"="+name)
+	knownPaths := kcp.ConsumerPaths{}
 	return func(ctx context.Context) (any, error) {
 		run, problem := only[v1alpha1.OperationRun](ctx, runs, "run", name)
 		if run == nil {
@@ -67,7 +69,9 @@ func (s *Server) run(r *http.Request, f *follower) (func(context.Context) (any, 
 		if err != nil {
 			return nil, err
 		}
-		out.Parts, err = summarizeRuns(ctx, parts)
+		paths := s.pathsOfOperation(ctx, knownPaths, run.Spec.Operation)
+		paths.inRun(&out.Run)
+		out.Parts, err = summarizeRuns(ctx, parts, paths)
 		slices.SortStableFunc(out.Parts, func(a, b runSummary) int { return cmp.Compare(urgency(b.State), urgency(a.State)) })
 		return out, cmp.Or(problem, err)
 	}, nil
@@ -95,11 +99,12 @@ func summarizeRun(run *v1alpha1.OperationRun) runSummary {
 	return runSummary{
 		Name: run.Name, Trigger: spec.Trigger, Time: spec.Time, DryRun: spec.DryRun, Subject: cmp.Or(spec.Instance, spec.Watched),
 		State: cmp.Or(status.State, v1alpha1.RunPending), Message: status.Message, Attempts: status.Attempts, Instances: status.Instances,
+		Started: status.StartTime, Finished: status.CompletionTime,
 	}
 }
 
 // summarizeRuns sorts by name. It returns an error beside the runs if they may be out of date.
-func summarizeRuns(ctx context.Context, runs *followed) ([]runSummary, error) {
+func summarizeRuns(ctx context.Context, runs *followed, paths workspacePaths) ([]runSummary, error) {
 	found, problem := runs.objects(ctx)
 	out := make([]runSummary, 0, len(found))
 	for _, object := range found {
@@ -107,7 +112,9 @@ func summarizeRuns(ctx context.Context, runs *followed) ([]runSummary, error) {
 		if err != nil {
 			return out, err
 		}
-		out = append(out, summarizeRun(run))
+		summary := summarizeRun(run)
+		paths.inRun(&summary)
+		out = append(out, summary)
 	}
 	slices.SortFunc(out, func(a, b runSummary) int { return cmp.Compare(a.Name, b.Name) })
 	return out, problem
@@ -115,25 +122,11 @@ func summarizeRuns(ctx context.Context, runs *followed) ([]runSummary, error) {
 
 // followRuns follows the runs with some labels, without what a list doesn't show.
 func (s *Server) followRuns(f *follower, labels string) *followed {
-	return f.follow(labelled{s.reader.Objects.Resource(runResource), labels}, "", func(run *unstructured.Unstructured) {
-		for _, field := range []string{"answer", "outputs", "results", "writes"} {
-			unstructured.RemoveNestedField(run.Object, "status", field)
-		}
-	})
+	return f.follow(withoutResults, source{client: s.reader.Objects.Resource(runResource), labels: labels})
 }
 
-// labelled lists and watches only the objects that match a selector.
-type labelled struct {
-	dynamic.ResourceInterface
-	selector string
-}
-
-func (l labelled) List(ctx context.Context, options metav1.ListOptions) (*unstructured.UnstructuredList, error) {
-	options.LabelSelector = l.selector
-	return l.ResourceInterface.List(ctx, options)
-}
-
-func (l labelled) Watch(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-	options.LabelSelector = l.selector
-	return l.ResourceInterface.Watch(ctx, options)
+func withoutResults(run *unstructured.Unstructured) {
+	for _, field := range []string{"answer", "outputs", "results", "writes"} {
+		unstructured.RemoveNestedField(run.Object, "status", field)
+	}
 }

@@ -10,7 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/retry"
 
@@ -53,6 +55,10 @@ func (s *Server) submit(ctx context.Context, d draft, dryRun bool) (*outcome, er
 		return nil, err
 	}
 	switch {
+	case rejection != nil && !isVerdict(rejection):
+		out.Errors = []fieldError{{Message: problemOf(rejection, false).text()}}
+		out.Unanswered = true
+		out.MayBeSaved = sent.wasSent && !dryRun
 	case rejection != nil:
 		out.Errors = errorsByField(rejection)
 	case dryRun:
@@ -61,6 +67,12 @@ func (s *Server) submit(ctx context.Context, d draft, dryRun bool) (*outcome, er
 		out.Saved = true
 	}
 	return out, err
+}
+
+// isVerdict says whether a draft was judged. After any other error, the server may have stored it.
+func isVerdict(err error) bool {
+	code := codeOf(err)
+	return errors.Is(err, errOutdated) || (code >= http.StatusBadRequest && code < http.StatusInternalServerError)
 }
 
 // submission is one write of a draft.
@@ -73,12 +85,13 @@ type submission struct {
 	// before is nil for an order, and after for a rejection.
 	before, after *unstructured.Unstructured
 	warnings      []string
+	wasSent       bool
 }
 
 func (s *submission) run(ctx context.Context) error {
 	invalid := checkAll(field.NewPath("spec"), s.draft.Spec, inexact)
-	if s.kind.Namespaced && s.draft.Metadata.Namespace == "" {
-		invalid = append(invalid, field.Required(field.NewPath("metadata", "namespace"), ""))
+	if s.kind.Namespaced {
+		invalid = append(invalid, checkNamespace(s.draft.Metadata.Namespace)...)
 	}
 	switch {
 	case len(invalid) > 0:
@@ -86,8 +99,30 @@ func (s *submission) run(ctx context.Context) error {
 	case s.draft.Base == nil:
 		return s.send(ctx, s.request(http.MethodPost), s.draft.manifest(s.kind, nil))
 	default:
-		return retry.RetryOnConflict(retry.DefaultRetry, func() error { return s.update(ctx) })
+		return retryWhile(retry.DefaultRetry, apierrors.IsConflict, func() error { return s.update(ctx) })
 	}
+}
+
+// checkNamespace comes before the request, whose address has the name.
+func checkNamespace(name string) field.ErrorList {
+	path := field.NewPath("metadata", "namespace")
+	switch {
+	case name == "":
+		return field.ErrorList{field.Required(path, "")}
+	case len(validation.IsDNS1123Label(name)) > 0:
+		return field.ErrorList{field.Invalid(path, name, "must have at most 63 lower-case letters, digits and dashes, and no dash at either end")}
+	default:
+		return nil
+	}
+}
+
+// retryWhile returns the error of the last attempt. retry.OnError itself returns nil for an attempt whose context has ended.
+func retryWhile(backoff wait.Backoff, isPassing func(error) bool, attempt func() error) (last error) {
+	_ = retry.OnError(backoff, isPassing, func() error {
+		last = attempt()
+		return last
+	})
+	return last
 }
 
 func (s *submission) reject(invalid field.ErrorList) error {
@@ -132,6 +167,7 @@ func (s *submission) send(ctx context.Context, request *rest.Request, instance *
 	if err != nil {
 		return err
 	}
+	s.wasSent = true
 	result := request.Body(body).Do(ctx)
 	if err := result.Error(); err != nil {
 		return err

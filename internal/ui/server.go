@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/internal/client/graph"
@@ -32,7 +33,7 @@ type Config struct {
 	Catalogs []string
 	// AllowWrites lets the page bind offerings, and order and edit instances.
 	AllowWrites bool
-	// DefaultNamespace is what the form for an order begins with. Empty means default.
+	// DefaultNamespace is what the form for an order begins with, and what is listed for a user who may not list all. Empty means default.
 	DefaultNamespace string
 }
 
@@ -123,20 +124,25 @@ func (s *Server) handler() http.Handler {
 }
 
 func (s *Server) servePage(w http.ResponseWriter, r *http.Request) {
-	own, err := ownResources(s.kinds.Discovery)
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadGateway)
-		return
-	}
-	text, err := page(inside{
+	own, err := ownResources(r.Context(), s.kinds.Discovery)
+	data := inside{
 		Workspace: workspaceOf(s.rest.Host), Blueprints: own[blueprintResource.Resource], Operations: own[operationResource.Resource],
 		Catalog: len(s.catalogs) > 0, Writes: s.allowWrites,
-	})
+	}
+	status := http.StatusOK
+	if err != nil {
+		data.Problem, status = new(problemOf(err, false)), http.StatusBadGateway
+	}
+	if apierrors.IsForbidden(err) {
+		data.Problem = &problem{Message: "This workspace does not exist, or you have no access to it.", Detail: err.Error()}
+	}
+	text, err := page(data)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
 	_, _ = w.Write(text) // the browser is gone otherwise
 }
 

@@ -35,6 +35,12 @@ spec:
     - jsonPath: .status.lastRun.state
       name: Last Run
       type: string
+    - jsonPath: .status.conditions[?(@.type=="Failing")].status
+      name: Failing
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Overdue")].status
+      name: Overdue
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date

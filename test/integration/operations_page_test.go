@@ -61,11 +61,16 @@ func TestPageShowsOperationsAndTheirRuns(t *testing.T) {
 
 	wantTexts(t, c.run(1), "step report says: the bed is clean", "output of step report:\n    pulled: <i>three</i>")
 	page.See("cell", "1 succeeded, 1 failed, 0 skipped of 2")
+	page.Text("Failing: ")
+	wantTexts(t, c.provider.kubectl("get", "operation", c.name), "FAILING", "Failed     True")
 	run := c.runs()[0].Name
 	page.Click("link", run)
 	page.See("heading", "Run "+run)
 	page.Text(markup)
-	page.See("cell", c.east.cluster()+"/default/nettle")
+	page.See("cell", c.east.user.Workspace()+"/default/nettle")
+	page.Gone("StaticText", c.east.cluster())
+	page.Text("Finished")
+	page.Screenshot("run")
 	page.Click("link", c.provider.kubectl("get", "operationruns", "-o", `jsonpath={.items[?(@.spec.instance.name=="daisy")].metadata.name}`))
 	page.See("heading", "Writes")
 	page.See("cell", "ConfigMap")

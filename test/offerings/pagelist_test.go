@@ -33,7 +33,7 @@ func TestThePageListsEachInstanceOnceWhateverItsVersionsAndScope(t *testing.T) {
 	})
 }
 
-// listedAt returns the problems and the instances in the first list that a page gets.
+// listedAt returns the instances in the first list that a page gets.
 func listedAt(t *testing.T, address string) []string {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address+"api/instances", nil)
@@ -47,11 +47,10 @@ func listedAt(t *testing.T, address string) []string {
 			continue
 		}
 		var list struct {
-			Problems  []string
 			Instances []struct{ APIVersion, Name string }
 		}
 		must(t, json.Unmarshal([]byte(data), &list))
-		listed := list.Problems
+		var listed []string
 		for _, instance := range list.Instances {
 			listed = append(listed, instance.APIVersion+" "+instance.Name)
 		}

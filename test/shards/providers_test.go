@@ -28,7 +28,7 @@ func TestAProviderSeesAndChangesTheInstancesOfAllShards(t *testing.T) {
 	s.order(far, "shop")
 	s.step("krop consumers", func(s scene) { s.wantConsumers(provider, near, far) })
 	s.step("the page", func(s scene) {
-		s.awaitOnPage(provider, "blueprint?name=projects", `"instances":2`)
+		s.awaitOnPage(provider, "blueprint?name=projects", `"instances":2}`)
 		s.awaitOnPage(far.user, "instances", `"shop"`)
 	})
 	s.step("a preview", func(s scene) {

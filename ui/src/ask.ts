@@ -1,8 +1,14 @@
 import { useEffect, useState } from 'preact/hooks'
-import { LOST, type Live } from './live'
+import { LOST } from './live'
+
+/** The answer to one request. */
+export interface Result<T> {
+  value?: T
+  problem?: string
+}
 
 /** Sends one request to the server: a POST if it has a body. It never throws. */
-export async function ask<T>(address: string, body?: string, signal?: AbortSignal): Promise<Live<T>> {
+export async function ask<T>(address: string, body?: string, signal?: AbortSignal): Promise<Result<T>> {
   try {
     const post = body === undefined ? {} : { method: 'POST', headers: { 'Content-Type': 'application/json' }, body }
     const response = await fetch(`api/${address}`, { ...post, signal })
@@ -12,7 +18,7 @@ export async function ask<T>(address: string, body?: string, signal?: AbortSigna
   }
 }
 
-export interface Answer<T> extends Live<T> {
+export interface Answer<T> extends Result<T> {
   /** Value and problem are those of an earlier request. */
   pending: boolean
   again: () => void
@@ -21,7 +27,7 @@ export interface Answer<T> extends Live<T> {
 /** Asks once the request has stayed the same for some milliseconds, and cancels the earlier one. */
 export function useAnswer<T>(address: string, body?: string, delay = 0): Answer<T> {
   const [round, setRound] = useState(0)
-  const [state, setState] = useState<Live<T> & { request?: string }>({})
+  const [state, setState] = useState<Result<T> & { request?: string }>({})
   const request = [round, address, body].join(' ')
   useEffect(() => {
     const abort = new AbortController()

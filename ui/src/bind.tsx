@@ -1,8 +1,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { ask, useAnswer } from './ask'
-import type { Live } from './live'
+import { ask, useAnswer, type Result } from './ask'
 import type { BindingPlan, BindingStep, Offering } from './model'
-import { Alert, Notice } from './parts'
+import { Alert, Badge } from './parts'
+import { Reading } from './problem'
 import { orderLink } from './route'
 
 /** Shows what a provider asks for, and binds its offering if the user agrees. */
@@ -11,7 +11,7 @@ export function BindDialog({ offering, writes, onClose }: { offering: Offering; 
   useLayoutEffect(() => dialog.current?.showModal(), [])
   const { value: plan, problem, pending, again } = useAnswer<BindingPlan>(`claims?name=${encodeURIComponent(offering.name)}`)
   const [busy, setBusy] = useState(false)
-  const [result, setResult] = useState<Live<string[]>>({})
+  const [result, setResult] = useState<Result<string[]>>({})
   const bind = async () => {
     if (busy || pending || !plan) return
     setBusy(true)
@@ -25,8 +25,8 @@ export function BindDialog({ offering, writes, onClose }: { offering: Offering; 
     <dialog ref={dialog} aria-labelledby="binding" onClose={onClose}>
       <form class="stacked" onSubmit={(event) => { event.preventDefault(); void bind() }}>
         <h2 id="binding">{`Bind ${offering.kind}`}</h2>
-        {!plan && pending && <Notice>Reading the claims …</Notice>}
-        {plan?.steps.toReversed().map((step) => <Step key={plan.digest + step.export} step={step} writes={writes} />)}
+        {!plan && pending && <Reading what="the claims" />}
+        {plan?.steps.toReversed().map((step) => <Step key={plan.digest + step.export} step={step} added={plan.added[step.export] ?? []} writes={writes} />)}
         {plan && <p class="muted">The provider, and any functions that it calls, can see your instances, their children, and what they read.</p>}
         {[...(plan?.warnings ?? []), ...(result.value ?? [])].map((text) => <Alert key={text} health="progressing">{text}</Alert>)}
         {(problem ?? result.problem) && <Alert>{problem ?? result.problem}</Alert>}
@@ -41,16 +41,16 @@ export function BindDialog({ offering, writes, onClose }: { offering: Offering; 
   )
 }
 
-function Step({ step, writes }: { step: BindingStep; writes: boolean }) {
+function Step({ step, added, writes }: { step: BindingStep; added: string[]; writes: boolean }) {
   return (
     <section class="stacked">
       <p><b>{step.export}</b>{step.neededBy && ` is bound too, since ${step.neededBy} needs it. It`} asks to do this in your workspace:</p>
-      <table class="list claims">
+      <table class="list">
         <thead><tr><th>Resource</th><th>Verbs</th><th>Objects</th></tr></thead>
         <tbody>
           {step.claims.toSorted((a, b) => Number(a.standard ?? false) - Number(b.standard ?? false)).map((claim) => (
             <tr key={claim.resource} class={claim.standard ? 'muted' : undefined}>
-              <td>{claim.resource}</td>
+              <td>{claim.resource}{added.includes(claim.resource) && <> <Badge health="progressing" text="New" /></>}</td>
               <td>{claim.verbs.includes('*') ? 'all' : claim.verbs.join(', ')}</td>
               <td>{claim.rejected ? 'none: rejected' : claim.objects}</td>
             </tr>

@@ -1,67 +1,66 @@
 import { useState } from 'preact/hooks'
 import { Canvas, type Card } from './canvas'
 import { Details } from './details'
+import { matches, useKept } from './filter'
 import { useLive } from './live'
-import type { Blueprint as Summary, BlueprintDetails, BlueprintList, BlueprintNode, NotReady, PipelineStep, Revision } from './model'
-import { Badge, Conditions, Filter, Notice, Yaml } from './parts'
+import type { BlueprintDetails, BlueprintList, BlueprintNode, NotReady, PipelineStep, Revision } from './model'
+import { Badge, Causes, Conditions, Filter, Marks, Notice, Yaml } from './parts'
+import { Blank, ProblemAlert } from './problem'
 import { blueprintLink } from './route'
-import { age, instanceHealth } from './text'
+import { Stages } from './stages'
+import { age, instanceState, stateHealth } from './text'
 
 export function Blueprints() {
   const { value, problem } = useLive<BlueprintList>('blueprints')
-  const [filter, setFilter] = useState('')
-  if (!value) return <main><Notice>{problem ?? 'Reading the workspace …'}</Notice></main>
-  const shown = value.blueprints.filter(({ name, kind }) => `${name} ${kind}`.toLowerCase().includes(filter.toLowerCase()))
+  const [filter, setFilter] = useKept('filter')
+  if (!value) return <Blank what="the workspace" problem={problem} />
+  const shown = value.blueprints.filter(({ name, kind, marks }) => matches(filter, name, kind, ...marks.map((mark) => mark.text)))
   return (
     <main>
       <header class="bar">
         <h1>Blueprints</h1>
         <Filter value={filter} onChange={setFilter} />
       </header>
-      {problem && <Notice>{problem}</Notice>}
+      <ProblemAlert problem={problem} />
       {shown.length ? (
-        <table class="list">
-          <thead><tr><th>Name</th><th>Kind</th><th>Export</th><th>Revision</th><th>State</th><th>Age</th></tr></thead>
+        <table class="list rows">
+          <thead><tr><th>Name</th><th>State</th><th>Kind</th><th>Export</th><th>Revision</th><th>Instances</th><th>Age</th></tr></thead>
           <tbody>
             {shown.map((blueprint) => (
               <tr key={blueprint.name}>
                 <td><a href={blueprintLink(blueprint.name)}>{blueprint.name}</a></td>
+                <td><Marks marks={blueprint.marks} /></td>
                 <td>{blueprint.kind}</td>
-                <td class="muted">{blueprint.export}</td>
-                <td>{blueprint.revision}</td>
-                <td><ReadyBadge blueprint={blueprint} /></td>
-                <td class="muted">{age(blueprint.createdAt)}</td>
+                <td class="muted minor">{blueprint.export}</td>
+                <td class="minor">{blueprint.revision}</td>
+                <td data-label="Instances">{blueprint.instances}</td>
+                <td class="muted minor">{age(blueprint.createdAt)}</td>
               </tr>
             ))}
           </tbody>
         </table>
       ) : (
-        <Notice>{value.blueprints.length ? `No blueprint matches "${filter}".` : 'There are no blueprints in this workspace yet.'}</Notice>
+        !problem && <Notice>{value.blueprints.length ? `No blueprint matches "${filter}".` : 'There are no blueprints in this workspace yet.'}</Notice>
       )}
     </main>
   )
 }
 
-function ReadyBadge({ blueprint: { ready, notReady } }: { blueprint: Summary }) {
-  return (
-    <span class="actions">
-      <Badge health={ready === 'True' ? 'healthy' : ready === 'False' ? 'unhealthy' : 'progressing'} text={`Ready=${ready}`} />
-      {notReady && <Badge health={instanceHealth(notReady.instances?.[0]?.state)} text={`${notReady.count} ${notReady.count === 1 ? 'instance' : 'instances'} not ready`} />}
-    </span>
-  )
-}
-
-function NotReadyInstances({ blueprint, notReady: { count, instances = [] } }: { blueprint: string; notReady: NotReady }) {
+function NotReadyInstances({ blueprint, notReady: { count, instances = [] }, filter }: { blueprint: string; notReady: NotReady; filter: string }) {
+  const shown = instances
+    .map((instance) => ({ ...instance, state: instanceState({ state: instance.state, ready: 'False' }) }))
+    .filter(({ workspace, namespace, name, state, message }) => matches(filter, workspace, [namespace, name].join('/'), state, message))
   return (
     <ul class="conditions">
-      {instances.map(({ workspace, namespace, name, state, message, since }) => (
+      {shown.map(({ workspace, namespace, name, state, message, since }) => (
         <li key={`${workspace}/${namespace}/${name}`}>
-          <b>{namespace ? `${namespace}/${name}` : name}</b> {state && <Badge health={instanceHealth(state)} text={state} />}
+          <b>{namespace ? `${namespace}/${name}` : name}</b> <Badge health={stateHealth(state)} text={state} />
           <time class="muted" title={since}>{age(since)}</time>
           <p class="hint">{`Workspace ${workspace}`}</p>
           <p>{message}</p>
         </li>
       ))}
+      {shown.length < instances.length && <li class="muted">{`The filter hides ${instances.length - shown.length}.`}</li>}
       {count > instances.length && <li>{count - instances.length} more: <code>{`krop consumers rgd/${blueprint} --not-ready`}</code></li>}
     </ul>
   )
@@ -69,19 +68,19 @@ function NotReadyInstances({ blueprint, notReady: { count, instances = [] } }: {
 
 export function Blueprint({ name }: { name: string }) {
   const { value, problem } = useLive<BlueprintDetails>(`blueprint?name=${encodeURIComponent(name)}`)
-  const [filter, setFilter] = useState('')
+  const [filter, setFilter] = useKept('filter')
   const [selected, setSelected] = useState<string>()
-  if (!value) return <main><Notice>{problem ?? `Reading ${name} …`}</Notice></main>
+  if (!value) return <Blank what={name} problem={problem} />
   const node = value.nodes.find((each) => each.id === selected)
   return (
     <main class="full">
       <header class="bar">
         <h1><span class="kind">Blueprint</span> {name}</h1>
-        <ReadyBadge blueprint={value.blueprint} />
+        <Marks marks={value.blueprint.marks} />
         <Filter value={filter} onChange={setFilter} />
-        {value.blueprint.ready !== 'True' && <p class="why">{value.blueprint.message}</p>}
+        <Causes marks={value.blueprint.marks} />
       </header>
-      {problem && <Notice>{problem}</Notice>}
+      <ProblemAlert problem={problem} />
       <div class="split">
         <Canvas label={`What an instance of ${value.blueprint.kind} consists of`} cards={value.nodes.map(toCard)} edges={value.edges} filter={filter} selected={selected} onSelect={setSelected} />
         {node ? (
@@ -90,7 +89,8 @@ export function Blueprint({ name }: { name: string }) {
           </Details>
         ) : (
           <aside class="details" aria-label="Revisions">
-            {value.blueprint.notReady && <section><h3>Instances that are not ready</h3><NotReadyInstances blueprint={name} notReady={value.blueprint.notReady} /></section>}
+            {value.stages && <section><h3>Stages</h3><Stages stages={value.stages} /></section>}
+            {value.notReady && <section><h3>Instances that are not ready</h3><NotReadyInstances blueprint={name} notReady={value.notReady} filter={filter} /></section>}
             <section><h3>Revisions</h3><Revisions revisions={value.revisions} /></section>
             {value.steps && <section><h3>Pipeline</h3><Steps steps={value.steps} /></section>}
             {value.conditions?.length ? <section><h3>Conditions</h3><Conditions conditions={value.conditions} /></section> : null}

@@ -4,6 +4,7 @@ import { select } from 'd3-selection'
 import 'd3-transition'
 import { zoom, zoomIdentity, type ZoomBehavior } from 'd3-zoom'
 import { useCallback, useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { matches } from './filter'
 import { Icon } from './icons'
 import { place, type Box, type Layout } from './layout'
 import type { Edge, Health, Plane } from './model'
@@ -39,7 +40,10 @@ function laneName(plane: Plane, cards: Card[]): string {
   return host ? `${PLANE_NAMES[plane]} ${host.split(',').join(' or ')}` : PLANE_NAMES[plane]
 }
 
-const ZOOM = { least: 0.15, most: 2, readable: 0.7, step: 1.3, duration: 180, margin: 24 }
+const ZOOM = { least: 0.15, most: 2, legible: 0.45, readable: 0.7, step: 1.3, duration: 180, margin: 24 }
+
+/** The widest panel beside the picture. Opening one must not change the layout. */
+const PANEL = 420
 
 interface Props {
   label: string
@@ -52,14 +56,12 @@ interface Props {
 
 export function Canvas({ label, cards, edges, filter, selected, onSelect }: Props) {
   const shape = JSON.stringify([cards.map((card) => [card.id, card.plane]), edges])
-  const layout = useMemo(() => place(cards, edges), [shape])
+  const layout = useMemo(() => place(cards, edges, (innerWidth - PANEL - 2 * ZOOM.margin) / ZOOM.readable), [shape, innerWidth])
   const { frame, world, zoomBy, fit, show } = useZoom(layout)
   const [near, setNear] = useState<string>()
   const focus = near ?? selected
   const linked = useMemo(() => neighbours(focus, edges), [focus, shape])
-  const wanted = filter.trim().toLowerCase()
-  const matches = (card: Card) => !wanted || [card.kind, card.name ?? '', card.note, card.id].some((text) => text.toLowerCase().includes(wanted))
-  const faded = new Set(cards.filter((card) => !matches(card)).map((card) => card.id))
+  const faded = new Set(cards.filter((card) => !matches(filter, card.kind, card.name, card.note, card.id)).map((card) => card.id))
 
   useKeys({
     '+': () => zoomBy(ZOOM.step),
@@ -228,11 +230,11 @@ function useZoom(layout: Layout) {
     return () => element.removeEventListener('wheel', pan)
   }, [])
 
-  const look = useCallback((least: number, duration: number) => {
+  const look = useCallback((least: number, otherwise: number, duration: number) => {
     if (!frame.current) return // the page was left while a change of its size was being told
     const { clientWidth: width, clientHeight: height } = frame.current
     const room = Math.min((width - 2 * ZOOM.margin) / layout.width, (height - 2 * ZOOM.margin) / layout.height)
-    const k = Math.max(least, Math.min(1, room))
+    const k = room >= least ? Math.min(1, room) : otherwise
     const x = Math.max(ZOOM.margin, (width - layout.width * k) / 2)
     const y = Math.max(ZOOM.margin, Math.min(64, (height - layout.height * k) / 2))
     const to = zoomIdentity.translate(x, y).scale(k)
@@ -241,9 +243,9 @@ function useZoom(layout: Layout) {
     else selection.call(behaviour.current!.transform, to)
   }, [layout])
 
-  // At first, and until somebody moves it, the picture is as large as there is room for, and never too small to read.
+  // At first, and until somebody moves it, the whole picture is shown. If nobody could read that, its beginning is.
   useEffect(() => {
-    const observer = new ResizeObserver(() => moved.current || look(ZOOM.readable, 0))
+    const observer = new ResizeObserver(() => moved.current || look(ZOOM.legible, ZOOM.readable, 0))
     observer.observe(frame.current!)
     return () => observer.disconnect()
   }, [look])
@@ -253,7 +255,7 @@ function useZoom(layout: Layout) {
     world,
     fit: () => {
       moved.current = false
-      look(ZOOM.least, ZOOM.duration)
+      look(ZOOM.least, ZOOM.least, ZOOM.duration)
     },
     zoomBy: (factor: number) => {
       moved.current = true

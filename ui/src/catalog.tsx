@@ -2,8 +2,10 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAnswer } from './ask'
 import { BindDialog } from './bind'
+import { matches, useKept } from './filter'
 import type { Catalog as Content, Kind, Offering } from './model'
 import { Alert, Badge, Filter, Notice } from './parts'
+import { Reading } from './problem'
 import { orderLink } from './route'
 
 /** The workspaces that the user has typed stay until the tab is closed. */
@@ -21,14 +23,14 @@ type Listed = Kind | Offering
 export function Catalog({ writes }: { writes: boolean }) {
   const [typed, setTyped] = useTypedWorkspaces()
   const { value, problem, pending, again } = useAnswer<Content>(`catalog?${new URLSearchParams(typed.map((each) => ['workspace', each]))}`)
-  const [filter, setFilter] = useState('')
+  const [filter, setFilter] = useKept('filter')
   const [binding, setBinding] = useState<Offering>()
   const { providers = [], kinds = [], problems = [] } = value ?? {}
   const offered = providers.flatMap((provider) => provider.offerings ?? [])
   const unlisted = kinds.filter((kind) => !offered.some((each) => each.bound && each.group === kind.group && each.resource === kind.resource))
   const without = (workspace: string) => typed.filter((each) => each !== workspace)
   const tiles = (all: Listed[]) => {
-    const shown = all.filter((each) => [each.kind, each.group, each.description].join(' ').toLowerCase().includes(filter.toLowerCase()))
+    const shown = all.filter((each) => matches(filter, each.kind, each.group, each.description))
     if (!shown.length) return <Notice>{all.length ? `Nothing here matches "${filter}".` : 'This workspace offers nothing.'}</Notice>
     return <ul class="tiles">{shown.map((each) => <Tile key={orderLink(each)} listed={each} writes={writes} onBind={setBinding} />)}</ul>
   }
@@ -41,7 +43,7 @@ export function Catalog({ writes }: { writes: boolean }) {
       </header>
       {!writes && <Notice>To bind and order here, start <code>krop ui --allow-writes</code>.</Notice>}
       {[problem, ...problems].map((text) => text && <Alert key={text}>{text}</Alert>)}
-      {!value && pending && <Notice>Reading the catalogue …</Notice>}
+      {!value && pending && <Reading what="the catalogue" />}
       {value && !providers.length && <Notice>To see what a provider offers, enter the path of its workspace.</Notice>}
       {providers.map(({ workspace, offerings = [], problem }) => (
         <Section key={workspace} title={workspace} onRemove={typed.includes(workspace) ? () => setTyped(without(workspace)) : undefined}>

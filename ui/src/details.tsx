@@ -5,6 +5,7 @@ import { useKeys } from './keys'
 import type { Live } from './live'
 import type { Event, Node, ObjectDetails } from './model'
 import { Badge, Conditions, Notice, Yaml } from './parts'
+import { ProblemAlert } from './problem'
 import { age, note } from './text'
 
 interface Props {
@@ -27,7 +28,7 @@ export function Details({ title, kind, onClose, live, children }: Props) {
         <button type="button" aria-label="Close" title="Close (Esc)" onClick={onClose}><Icon name="close" /></button>
       </header>
       {children}
-      {live?.problem && <Notice>{live.problem}</Notice>}
+      <ProblemAlert problem={live?.problem} />
       {live?.value && <Known object={live.value} />}
     </aside>
   )

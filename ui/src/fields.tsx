@@ -9,7 +9,7 @@ import { Icon } from './icons'
 import type { Draft, FieldError, Form } from './model'
 import { formSchema, FREE_FORM } from './schema'
 import { errorText } from './text'
-import { InputAttributes, JsonField, SelectWidget, TextWidget } from './widgets'
+import { InputAttributes, JsonField, NumberField, SelectWidget, TextWidget } from './widgets'
 
 /** The server's dry run validates. It knows the rules in CEL and the children too. */
 const validator: ValidatorType = { validateFormData: () => ({ errors: [], errorSchema: {} }), isValid: () => true, rawValidation: () => ({}) }
@@ -28,7 +28,7 @@ export function Fields({ form, errors, onChange }: { form: Form; errors: FieldEr
         validator={validator}
         templates={{ FieldTemplate, ObjectFieldTemplate, ArrayFieldTemplate, ArrayFieldItemTemplate }}
         widgets={{ TextWidget, SelectWidget, CheckboxWidget: SelectWidget }}
-        fields={{ [FREE_FORM]: JsonField }}
+        fields={{ [FREE_FORM]: JsonField, NumberField }}
         translateString={(text, values) => (text === TranslatableString.NewStringDefault ? '' : englishStringTranslator(text, values))}
         experimental_defaultFormStateBehavior={{ emptyObjectFields: 'skipDefaults', arrayMinItems: { populate: 'never' }, constAsDefaults: 'never', requiredBooleanDefault: 'skip' }}
         onChange={(event) => onChange(event.formData as Draft)}
@@ -82,21 +82,52 @@ function FieldTemplate(props: FieldTemplateProps) {
   return <div class="entry"><Key name={name} onRename={props.onKeyRename} />{field}<Remove name={name} onClick={props.onRemoveProperty} /></div>
 }
 
+/** The keys that a map has now, and those that it had when the form was opened. */
+const Keys = createContext<{ all: string[]; stored: string[] }>({ all: [], stored: [] })
+
+/** What the library calls an entry that was just added. */
+const NEW_KEY = /^newKey(-\d+)?$/
+
 /** The key of a map's entry. It changes once the user has finished typing, since a part of it could be another key. */
 function Key({ name, onRename }: { name: string; onRename: (name: string) => void }) {
   const input = useRef<HTMLInputElement>(null)
-  useLayoutEffect(() => { input.current!.value = name }, [name])
-  const rename = () => onRename((input.current!.value ||= name))
+  const id = useId()
+  const { all, stored } = useContext(Keys)
+  const given = NEW_KEY.test(name) && !stored.includes(name) ? '' : name
+  const [text, setText] = useState(given)
+  useLayoutEffect(() => setText(given), [name])
+  const problemOf = (key: string) => (key === name ? '' : !key ? 'Enter a key.' : all.includes(key) ? 'Another entry has this key.' : '')
+  const problem = problemOf(text)
+  const rename = () => {
+    const key = input.current?.value ?? name
+    if (key !== name && !problemOf(key)) onRename(key)
+  }
+  useLayoutEffect(() => {
+    input.current!.setCustomValidity(problem)
+    if (document.activeElement !== input.current) rename() // the other entry may have gone
+  }, [problem])
   const press = (event: KeyboardEvent) => {
     if (event.key !== 'Enter') return
     event.preventDefault()
     rename()
   }
-  return <input ref={input} class="input key" aria-label="Key" spellcheck={false} onFocus={(event) => event.currentTarget.select()} onBlur={() => input.current && rename()} onKeyPress={press} />
+  return (
+    <div class="field key">
+      <input ref={input} class="input" aria-label="Key" aria-invalid={problem !== ''} aria-describedby={id} spellcheck={false} value={text} onInput={(event) => setText(event.currentTarget.value)} onFocus={(event) => event.currentTarget.select()} onBlur={rename} onKeyPress={press} />
+      {problem && <p id={id} class="error">{problem}</p>}
+    </div>
+  )
 }
 
 function ObjectFieldTemplate({ properties, schema, fieldPathId, onAddProperty }: ObjectFieldTemplateProps) {
-  return <>{properties.map((property) => property.content)}{schema.additionalProperties && <Add to={fieldPathId} count={properties.length} onClick={onAddProperty} />}</>
+  const all = properties.map((property) => property.name)
+  const [stored] = useState(all)
+  return (
+    <Keys.Provider value={{ all, stored }}>
+      {properties.map((property) => property.content)}
+      {schema.additionalProperties && <Add to={fieldPathId} count={properties.length} onClick={onAddProperty} />}
+    </Keys.Provider>
+  )
 }
 
 function ArrayFieldTemplate({ items, fieldPathId, onAddClick }: ArrayFieldTemplateProps) {

@@ -1,11 +1,13 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { ask, useAnswer } from './ask'
+import { ask, useAnswer, type Result } from './ask'
 import { Fields } from './fields'
-import type { Live } from './live'
+import { LOST } from './live'
 import type { Draft, Form, Outcome } from './model'
-import { Alert, Notice } from './parts'
+import { Alert } from './parts'
 import { Preview } from './preview'
-import { addressLink } from './route'
+import { Blank } from './problem'
+import { addressLink, setUnsaved } from './route'
+import { distinct } from './text'
 
 /** Milliseconds without a key before the dry run. */
 const PAUSE = 400
@@ -15,7 +17,7 @@ export function FormPage({ query }: { query: string }) {
   const { value, problem, pending, again } = useAnswer<Form>(`form?${query}`)
   // The server sets defaults only within a spec.
   const form = useMemo(() => value && (value.schema ? { ...value, draft: { spec: {}, ...value.draft } } : value), [value])
-  if (pending || !form) return <main><Notice>{problem ?? 'Reading the schema …'}</Notice></main>
+  if (pending || !form) return <Blank what="the schema" problem={problem && !pending ? { message: problem } : undefined} />
   return <Editor form={form} onReload={again} />
 }
 
@@ -25,7 +27,7 @@ function Editor({ form, onReload }: { form: Form; onReload: () => void }) {
   const element = useRef<HTMLFormElement>(null)
   const [draft, setDraft] = useState(form.draft)
   const [busy, setBusy] = useState(false)
-  const [rejected, setRejected] = useState<Live<Outcome> & { draft: Draft }>()
+  const [rejected, setRejected] = useState<Result<Outcome> & { draft: Draft }>()
   const [confirmed, setConfirmed] = useState<{ draft: Draft; losses?: string }>()
   const dryRun = useAnswer<Outcome>('preview', JSON.stringify(draft), PAUSE)
   const wasSent = rejected?.draft === draft
@@ -33,9 +35,15 @@ function Editor({ form, onReload }: { form: Form; onReload: () => void }) {
   const pending = !wasSent && dryRun.pending
   const isConfirmed = confirmed?.draft === draft && confirmed.losses === outcome?.losses
   // An empty form is no mistake yet.
-  const errors = outcome?.errors?.filter(({ field, required }) => wasSent || draft.base || !required || (draft.metadata.name && field !== 'metadata.name')) ?? []
+  const errors = distinct(outcome?.errors ?? []).filter(({ field, required }) => wasSent || draft.base || !required || (draft.metadata.name && field !== 'metadata.name'))
   // The fields show their errors just after this component has rendered.
   useLayoutEffect(() => queueMicrotask(() => element.current?.querySelector<HTMLElement>(rejected ? '[aria-invalid=true], .confirm input' : '.input')?.focus()), [rejected])
+  // The answer to a write can be lost after the server has stored it.
+  const mayBeSaved = wasSent && (outcome?.mayBeSaved ?? problem === LOST)
+  useLayoutEffect(() => {
+    setUnsaved(JSON.stringify(draft) !== JSON.stringify(form.draft))
+    return () => setUnsaved(false)
+  }, [draft])
 
   const save = async () => {
     if (busy) return
@@ -43,7 +51,10 @@ function Editor({ form, onReload }: { form: Form; onReload: () => void }) {
     const answer = await ask<Outcome>('save', JSON.stringify({ ...draft, confirmed: isConfirmed ? confirmed.losses : undefined }))
     setBusy(false)
     if (!answer.value?.saved) setRejected({ ...answer, draft })
-    else if (element.current) location.hash = linkOf(draft)
+    else if (element.current) {
+      setUnsaved(false)
+      location.hash = linkOf(draft)
+    }
   }
   return (
     <main class="full">
@@ -65,13 +76,18 @@ function Editor({ form, onReload }: { form: Form; onReload: () => void }) {
             )}
             <div class="actions">
               <button class="button primary" aria-disabled={busy}>{draft.base ? 'Save' : 'Order'}</button>
-              <a class="button" href={draft.base ? linkOf(draft) : '#/catalog'}>Cancel</a>
+              <a class="button" href={draft.base ? linkOf(draft) : '#/catalog'} onClick={() => setUnsaved(false)}>Cancel</a>
               {outcome?.outdated && <button type="button" class="button" onClick={onReload}>Discard my changes and reload</button>}
-              <span class="muted" role="status">{busy ? 'Saving …' : wasSent && outcome && 'Not saved. See the preview.'}</span>
+              <span class="muted" role="status">{busy ? 'Saving …' : wasSent && !mayBeSaved && 'Not saved. See the preview.'}</span>
             </div>
+            {mayBeSaved && !busy && (
+              <Alert health="progressing">
+                This may or may not have been saved. <a href={linkOf(draft)} target="_blank" rel="noopener">Look at the instance</a> before you try again.
+              </Alert>
+            )}
           </form>
         </div>
-        <Preview outcome={outcome} errors={problem ? [{ message: problem }] : errors} pending={pending} />
+        <Preview outcome={outcome} errors={problem ? [{ message: problem }] : errors} pending={pending} unanswered={problem !== undefined || outcome?.unanswered} />
       </div>
     </main>
   )

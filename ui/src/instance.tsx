@@ -1,19 +1,22 @@
 import { useState } from 'preact/hooks'
 import { Canvas, type Card } from './canvas'
 import { Details } from './details'
+import { useKept } from './filter'
 import { useLive } from './live'
-import type { Graph, Node, ObjectDetails } from './model'
+import type { Graph, Node, ObjectDetails, Problem } from './model'
 import { Overview } from './overview'
-import { Badge, Filter, InstanceBadge, Notice } from './parts'
+import { Badge, Causes, Filter, InstanceBadge, Notice } from './parts'
+import { Blank, ProblemAlert } from './problem'
 import { addressLink, instanceLink, instanceQuery, type InstanceAddress } from './route'
-import { nodeHealth, note } from './text'
+import { instanceHealth, nodeHealth, note } from './text'
 
 /** An instance of the workspace, kept up to date. */
 export function Instance({ address, writes }: { address: InstanceAddress; writes: boolean }) {
   const query = instanceQuery(address)
   const { value, problem } = useLive<Graph>(`instance?${query}`)
-  if (!value) return <main><Notice>{problem ?? `Reading ${address.name} …`}</Notice></main>
-  return <GraphPage graph={value} problem={problem} query={query} editLink={writes ? addressLink('edit', address) : undefined} />
+  if (!value) return <Blank what={address.name} problem={problem} />
+  const mayEdit = writes && value.instance.state !== 'DELETING'
+  return <GraphPage graph={value} problem={problem} query={query} editLink={mayEdit ? addressLink('edit', address) : undefined} />
 }
 
 /** The instance itself, beside the ids of its nodes. */
@@ -21,14 +24,14 @@ const INSTANCE = ''
 
 interface Props {
   graph: Graph
-  problem?: string
+  problem?: Problem
   /** Missing if there is no server to ask for more. */
   query?: string
   editLink?: string
 }
 
 export function GraphPage({ graph, problem, query, editLink }: Props) {
-  const [filter, setFilter] = useState('')
+  const [filter, setFilter] = useKept('filter')
   const [selected, setSelected] = useState<string>()
   const { instance, nodes } = graph
   const node = nodes.find((each) => each.id === selected)
@@ -52,13 +55,14 @@ export function GraphPage({ graph, problem, query, editLink }: Props) {
         {editLink && <a class="button" href={editLink}>Edit</a>}
         <Filter value={filter} onChange={setFilter} />
         {(instance.ready !== 'True' || instance.paused || graph.advice) && (
-          <p class={`why alert ${instance.state === 'ERROR' || nodes.some((each) => nodeHealth(each) === 'unhealthy') ? 'unhealthy' : 'progressing'}`}>
+          <p class={`why alert ${instanceHealth(instance) === 'unhealthy' || nodes.some((each) => nodeHealth(each) === 'unhealthy') ? 'unhealthy' : 'progressing'}`}>
             {graph.cause ?? instance.message}
             {graph.advice && <span class="advice">{graph.advice.text} {graph.advice.command && <code>{graph.advice.command}</code>}</span>}
           </p>
         )}
+        <Causes marks={instance.warnings ?? []} />
       </header>
-      {problem && <Notice>{problem}</Notice>}
+      <ProblemAlert problem={problem} />
       <div class="split">
         {nodes.length ? (
           <Canvas label={`What ${instance.name} consists of`} cards={nodes.map(toCard)} edges={graph.edges} filter={filter} selected={selected} onSelect={setSelected} />

@@ -50,7 +50,15 @@ interface Cell {
   row: number
 }
 
-export function place(items: Placeable[], allEdges: Edge[]): Layout {
+/** A picture that is wider than room with its labels gets no place for them. They then show only beside the card that is pointed at. */
+export function place(items: Placeable[], edges: Edge[], room: number): Layout {
+  const labelled = arrange(items, edges)
+  if (labelled.width <= room) return labelled
+  const tight = arrange(items, edges.map(({ from, to }) => ({ from, to })))
+  return { ...tight, lines: tight.lines.map((line, i) => ({ ...line, label: labelled.lines[i]?.label, roomy: false })) }
+}
+
+function arrange(items: Placeable[], allEdges: Edge[]): Layout {
   const ids = new Set(items.map((item) => item.id))
   const edges = allEdges.filter((edge) => ids.has(edge.from) && ids.has(edge.to) && edge.from !== edge.to)
   const columns = findColumns(edges)

@@ -1,14 +1,16 @@
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import type { Result } from './ask'
 import { Blueprint, Blueprints } from './blueprints'
 import { Catalog } from './catalog'
 import { Icon } from './icons'
 import { GraphPage, Instance } from './instance'
 import { Instances } from './instances'
-import { LOST, type Live } from './live'
-import type { Graph } from './model'
+import { LOST } from './live'
+import type { Graph, Problem } from './model'
 import { Operation, Operations } from './operations'
 import { Notice } from './parts'
+import { ProblemAlert } from './problem'
 import { instanceQuery, useRoute, type Route } from './route'
 import { Run } from './runs'
 import { setReasons, type Reason } from './text'
@@ -27,7 +29,7 @@ function useTick() {
 
 /** The form's library is larger than the rest of the page, and exported pages do without it. */
 function LazyForm({ query, writes }: { query: string; writes: boolean }) {
-  const [{ value: loaded, problem }, setModule] = useState<Live<typeof import('./form')>>({})
+  const [{ value: loaded, problem }, setModule] = useState<Result<typeof import('./form')>>({})
   useEffect(() => {
     if (writes) import('./form').then((value) => setModule({ value }), () => setModule({ problem: LOST }))
   }, [writes])
@@ -83,6 +85,20 @@ function App({ workspace = '', blueprints = false, operations = false, catalog =
   )
 }
 
+/** Which pages there are depends on the workspace, so the whole page is loaded again. */
+function Unavailable({ workspace, problem }: { workspace?: string; problem: Problem }) {
+  useEffect(() => {
+    const timer = setTimeout(() => location.reload(), TICK)
+    return () => clearTimeout(timer)
+  }, [])
+  return (
+    <>
+      <nav><b class="mark">krop</b><span class="muted workspace">{workspace}</span></nav>
+      <main class="blank"><ProblemAlert problem={problem} /><Notice>This page tries again by itself.</Notice></main>
+    </>
+  )
+}
+
 function Exported({ graph }: { graph: Graph }) {
   return (
     <>
@@ -96,7 +112,8 @@ function Exported({ graph }: { graph: Graph }) {
 function Theme() {
   const [dark, setDark] = useState(matchMedia('(prefers-color-scheme: dark)').matches)
   const change = () => {
-    document.documentElement.style.colorScheme = dark ? 'light' : 'dark'
+    // The bundle follows only a color-scheme that the style sheet sets.
+    document.documentElement.dataset.theme = dark ? 'light' : 'dark'
     setDark(!dark)
   }
   return (
@@ -114,10 +131,12 @@ interface Inside {
   operations?: boolean
   catalog?: boolean
   writes?: boolean
+  problem?: Problem
   reasons?: Record<string, Reason>
 }
 
 const inside: Inside = JSON.parse(document.getElementById('inside')!.textContent!)
 setReasons(inside.reasons)
 const root = document.getElementById('app')!
-render(inside.graph ? <Exported graph={inside.graph} /> : <App {...inside} />, root)
+if (inside.problem) render(<Unavailable workspace={inside.workspace} problem={inside.problem} />, root)
+else render(inside.graph ? <Exported graph={inside.graph} /> : <App {...inside} />, root)

@@ -17,6 +17,28 @@ export interface Instance {
   revision?: number
   message?: string
   createdAt?: string
+  /** Conditions with which an instance can be ready. */
+  warnings?: Mark[]
+}
+
+/** One thing that is true of an object. The worst comes first. */
+export interface Mark {
+  health: Health
+  text: string
+  message?: string
+}
+
+/** Why there is no value, or no newer one. */
+export interface Problem {
+  message: string
+  /** The error itself. */
+  detail?: string
+  /** When the value was last known to be current. */
+  since?: string
+  /** The value is current, and lacks a part. */
+  partial?: boolean
+  /** The object does not exist. */
+  gone?: boolean
 }
 
 export interface Node {
@@ -87,8 +109,12 @@ export interface ObjectDetails {
 
 export interface InstanceList {
   instances: Instance[]
-  /** Kinds that could not be read, and why. */
-  problems?: string[]
+  /** That of --namespace, or else the kubeconfig's. */
+  namespace: string
+  /** The list has only that namespace, for some kinds or all. */
+  narrowed?: boolean
+  /** The kinds that the user may not list. */
+  forbidden?: Kind[]
 }
 
 export interface Revision {
@@ -102,9 +128,8 @@ export interface Blueprint {
   name: string
   kind: string
   export?: string
-  notReady?: NotReady
-  ready: 'True' | 'False' | 'Unknown'
-  message?: string
+  marks: Mark[]
+  instances: number
   revision?: number
   createdAt?: string
 }
@@ -126,6 +151,16 @@ export interface BlueprintDetails {
   nodes: BlueprintNode[]
   edges: Edge[]
   revisions: Revision[]
+  notReady?: NotReady
+  stages?: Stage[]
+}
+
+export interface Stage {
+  name: string
+  state: string
+  instances?: number
+  workspaces?: string[]
+  completedRevision?: number
 }
 
 export interface BlueprintNode {
@@ -149,10 +184,7 @@ export interface Operation {
   /** The one whose instances it runs for. */
   blueprint?: string
   trigger: string
-  ready: 'True' | 'False' | 'Unknown'
-  message?: string
-  suspended?: boolean
-  throttled?: boolean
+  marks: Mark[]
   lastRun?: { name: string; state: RunState }
   next?: string
 }
@@ -178,6 +210,8 @@ export interface Run {
   state: RunState
   message?: string
   attempts?: number
+  started?: string
+  finished?: string
   instances?: { total: number; succeeded: number; failed: number; skipped: number }
 }
 
@@ -276,6 +310,8 @@ export interface BindingPlan {
   steps: BindingStep[]
   warnings: string[]
   digest: string
+  /** For each export, the resources for which its existing binding would grant more. */
+  added: Record<string, string[] | null>
 }
 
 export type Json = string | number | boolean | null | Json[] | { [key: string]: Json }
@@ -347,6 +383,10 @@ export interface Outcome {
   warnings?: string[]
   outdated?: boolean
   saved?: boolean
+  /** The error is no verdict on the draft. */
+  unanswered?: boolean
+  /** The write itself got no clear answer. */
+  mayBeSaved?: boolean
   fields?: FieldChange[]
   children?: ChildChange[]
   unchanged?: number

@@ -1,16 +1,17 @@
-import { useState } from 'preact/hooks'
 import { Steps } from './blueprints'
+import { matches, useKept } from './filter'
 import { useLive } from './live'
 import type { Operation as Summary, OperationDetails, OperationList } from './model'
-import { Badge, Conditions, Filter, Notice } from './parts'
+import { Causes, Conditions, Filter, Marks, Notice } from './parts'
+import { Blank, ProblemAlert } from './problem'
 import { blueprintLink, operationLink, runLink } from './route'
 import { RunBadge, Runs } from './runs'
 
 export function Operations() {
   const { value, problem } = useLive<OperationList>('operations')
-  const [filter, setFilter] = useState('')
-  if (!value) return <main><Notice>{problem ?? 'Reading the workspace …'}</Notice></main>
-  const shown = value.operations.filter(({ name, blueprint = '' }) => `${name} ${blueprint}`.includes(filter.toLowerCase()))
+  const [filter, setFilter] = useKept('filter')
+  if (!value) return <Blank what="the workspace" problem={problem} />
+  const shown = value.operations.filter(({ name, blueprint, marks }) => matches(filter, name, blueprint, ...marks.map((mark) => mark.text)))
   const nothing = value.operations.length ? `No operation matches "${filter}".` : 'There are no operations in this workspace yet.'
   return (
     <main>
@@ -18,7 +19,7 @@ export function Operations() {
         <h1>Operations</h1>
         <Filter value={filter} onChange={setFilter} />
       </header>
-      {problem && <Notice>{problem}</Notice>}
+      <ProblemAlert problem={problem} />
       {shown.length ? <Table operations={shown} /> : !problem && <Notice>{nothing}</Notice>}
     </main>
   )
@@ -26,17 +27,17 @@ export function Operations() {
 
 function Table({ operations }: { operations: Summary[] }) {
   return (
-    <table class="list">
+    <table class="list rows">
       <thead><tr><th>Name</th><th>State</th><th>For</th><th>Last run</th><th>Trigger</th><th>Next run</th></tr></thead>
       <tbody>
         {operations.map((operation) => (
           <tr key={operation.name}>
             <td><a href={operationLink(operation.name)}>{operation.name}</a></td>
-            <td><OperationBadge operation={operation} /></td>
+            <td><Marks marks={operation.marks} /></td>
             <td>{operation.blueprint && <a href={blueprintLink(operation.blueprint)}>{operation.blueprint}</a>}</td>
-            <td>{operation.lastRun && <a href={runLink(operation.lastRun.name)}><RunBadge state={operation.lastRun.state} /></a>}</td>
+            <td data-label="Last run">{operation.lastRun && <a href={runLink(operation.lastRun.name)}><RunBadge state={operation.lastRun.state} /></a>}</td>
             <td class="why">{operation.trigger}</td>
-            <td class="muted">{operation.next && <time dateTime={operation.next}>{new Date(operation.next).toLocaleString()}</time>}</td>
+            <td class="muted minor">{operation.next && <time dateTime={operation.next}>{new Date(operation.next).toLocaleString()}</time>}</td>
           </tr>
         ))}
       </tbody>
@@ -44,31 +45,21 @@ function Table({ operations }: { operations: Summary[] }) {
   )
 }
 
-function OperationBadge({ operation: { ready, suspended, throttled } }: { operation: Summary }) {
-  return (
-    <>
-      <Badge health={ready === 'True' ? 'healthy' : ready === 'False' ? 'unhealthy' : 'progressing'} text={`Ready=${ready}`} />
-      {suspended && <span class="tag" title="Only krop run starts a run">Suspended</span>}
-      {throttled && <span class="tag" title="It keeps triggering itself">Throttled</span>}
-    </>
-  )
-}
-
 export function Operation({ name }: { name: string }) {
   const { value, problem } = useLive<OperationDetails>(`operation?name=${encodeURIComponent(name)}`)
-  const [filter, setFilter] = useState('')
-  if (!value) return <main><Notice>{problem ?? `Reading ${name} …`}</Notice></main>
+  const [filter, setFilter] = useKept('filter')
+  if (!value) return <Blank what={name} problem={problem} />
   const { operation, runs, steps, conditions } = value
   return (
     <main class="full">
       <header class="bar">
         <h1><span class="kind">Operation</span> {name}</h1>
-        <span><OperationBadge operation={operation} /></span>
+        <Marks marks={operation.marks} />
         <span class="muted">{operation.trigger}</span>
         <Filter value={filter} onChange={setFilter} />
-        {operation.ready !== 'True' && <p class="why">{operation.message}</p>}
+        <Causes marks={operation.marks} />
       </header>
-      {problem && <Notice>{problem}</Notice>}
+      <ProblemAlert problem={problem} />
       <div class="split">
         <div class="sheet">
           {runs.length ? <Runs runs={runs} filter={filter} /> : !problem && <Notice>It has no runs yet. Start one with <code>krop run operation/{name}</code></Notice>}

@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact'
 import { useRef } from 'preact/hooks'
 import { Icon } from './icons'
 import { useKeys } from './keys'
-import type { Condition, Health, Instance } from './model'
+import type { Condition, Health, Instance, Mark } from './model'
 import { age, instanceHealth, instanceState } from './text'
 
 export function Badge({ health, text }: { health: Health; text: string }) {
@@ -19,12 +19,22 @@ export function Badge({ health, text }: { health: Health; text: string }) {
 export function InstanceBadge({ instance }: { instance: Instance }) {
   return (
     <>
-      <Badge health={instance.paused || instance.orphaned ? 'ignored' : instanceHealth(instance.state, instance.ready)} text={instanceState(instance)} />
+      <Badge health={instanceHealth(instance)} text={instanceState(instance)} />
+      {instance.warnings?.map(({ text, message }) => <span key={text} class="tag" title={message}>{text}</span>)}
       {instance.paused && <span class="tag" title="krop leaves it as it is">Paused</span>}
       {instance.orphaned && <span class="tag" title="Its binding, namespace or provider is missing">Orphaned</span>}
       {instance.protected && <span class="tag" title="An annotation rejects its deletion">Protected</span>}
     </>
   )
+}
+
+export function Marks({ marks }: { marks: Mark[] }) {
+  return <span class="marks">{marks.map(({ health, text, message }) => <span key={text} title={message}><Badge health={health} text={text} /></span>)}</span>
+}
+
+/** The messages of marks, in a page's header. */
+export function Causes({ marks }: { marks: Mark[] }) {
+  return <>{marks.map(({ health, text, message }) => message && <p key={text} class={`why alert ${health}`}>{`${text}: ${message}`}</p>)}</>
 }
 
 export function Filter({ value, onChange }: { value: string; onChange: (value: string) => void }) {

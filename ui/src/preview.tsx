@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { ChildChange, FieldChange, FieldError, Health, Json, Outcome, Plane } from './model'
 import { Alert, Badge, Yaml } from './parts'
+import { useLate } from './problem'
 import { errorText } from './text'
 
 /** In the order in which they are listed: losses first. */
@@ -12,13 +13,15 @@ const PLACES: Record<Plane, string> = { consumer: 'in your workspace', provider:
 const rank = (child: ChildChange) => Object.keys(ACTIONS).indexOf(child.action)
 
 /** The result of a dry run, beside the form. */
-export function Preview({ outcome, errors, pending }: { outcome?: Outcome; errors: FieldError[]; pending: boolean }) {
+export function Preview({ outcome, errors, pending, unanswered }: { outcome?: Outcome; errors: FieldError[]; pending: boolean; unanswered?: boolean }) {
+  const late = useLate(pending)
   return (
     <aside class={`details preview${pending ? ' pending' : ''}`} aria-label="Preview">
       <header>
         <h2>Preview</h2>
         <span role="status">
-          {pending ? <Badge health="ignored" text="Checking …" />
+          {pending ? <Badge health="ignored" text={late ? 'No answer yet …' : 'Checking …'} />
+            : unanswered ? <Badge health="progressing" text="No answer" />
             : errors.length ? <Badge health="unhealthy" text="Rejected" />
             : outcome?.errors ? <span class="muted">Enter a name</span>
             : <Badge health="healthy" text="Dry run passed" />}

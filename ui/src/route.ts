@@ -22,8 +22,17 @@ export interface InstanceAddress {
 /** Instances of the whole workspace are in no namespace. */
 const NO_NAMESPACE = '-'
 
+/** A stray % stays as it is. */
+function decode(part: string): string {
+  try {
+    return decodeURIComponent(part)
+  } catch {
+    return part
+  }
+}
+
 export function parse(hash: string): Route {
-  const [page, ...rest] = hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent)
+  const [page, ...rest] = hash.replace(/^#\/?/, '').split('/').map(decode)
   if ((page === 'instance' || page === 'edit') && rest.length === 5) {
     const [group, version, resource, namespace, name] = rest as [string, string, string, string, string]
     return { page, instance: { group, version, resource, namespace: namespace === NO_NAMESPACE ? '' : namespace, name } }
@@ -50,12 +59,30 @@ export const runLink = (name: string) => `#/run/${encodeURIComponent(name)}`
 /** The query that tells the server which instance is meant. */
 export const instanceQuery = (address: InstanceAddress) => new URLSearchParams({ ...address }).toString()
 
+let hasUnsaved = false
+
+/** While the page has unsaved changes, the user is asked before leaving it. */
+export function setUnsaved(unsaved: boolean) {
+  hasUnsaved = unsaved
+}
+
 export function useRoute(home: string): Route {
   const [hash, setHash] = useState(location.hash)
   useEffect(() => {
-    const update = () => setHash(location.hash)
+    // A browser tells of Back only afterwards, so staying takes a new entry in its history.
+    const update = (event: HashChangeEvent) => {
+      if (hasUnsaved && !confirm('Discard your changes?')) history.pushState(null, '', event.oldURL)
+      else setHash(location.hash)
+    }
+    const unload = (event: BeforeUnloadEvent) => {
+      if (hasUnsaved) event.preventDefault()
+    }
     addEventListener('hashchange', update)
-    return () => removeEventListener('hashchange', update)
+    addEventListener('beforeunload', unload)
+    return () => {
+      removeEventListener('hashchange', update)
+      removeEventListener('beforeunload', unload)
+    }
   }, [])
   return parse(hash || home)
 }

@@ -1,7 +1,8 @@
-import { useState } from 'preact/hooks'
+import { matches, useKept } from './filter'
 import { useLive } from './live'
 import type { Health, Run as Summary, RunDetails, RunResult, RunState, RunWrite } from './model'
 import { Badge, Filter, Notice, Yaml } from './parts'
+import { Blank, ProblemAlert } from './problem'
 import { operationLink, runLink } from './route'
 import { age } from './text'
 
@@ -38,11 +39,11 @@ function scope({ subject, instances }: Summary): string {
 }
 
 export function Runs({ runs, filter }: { runs: Summary[]; filter: string }) {
-  const shown = runs.filter((run) => [run.name, run.state, scope(run), run.message].join(' ').toLowerCase().includes(filter.toLowerCase()))
+  const shown = runs.filter((run) => matches(filter, run.name, run.state, scope(run), run.message))
   if (!shown.length) return <Notice>No run matches "{filter}".</Notice>
   return (
     <>
-      <table class="list" aria-label="Runs">
+      <table class="list rows" aria-label="Runs">
         <thead><tr><th>Run</th><th>State</th><th>Trigger</th><th>For</th><th>Age</th></tr></thead>
         <tbody>
           {shown.slice(0, MOST_ROWS).map((run) => (
@@ -63,9 +64,10 @@ export function Runs({ runs, filter }: { runs: Summary[]; filter: string }) {
 
 export function Run({ name }: { name: string }) {
   const { value, problem } = useLive<RunDetails>(`run?name=${encodeURIComponent(name)}`)
-  const [filter, setFilter] = useState('')
-  if (!value) return <main><Notice>{problem ?? `Reading ${name} …`}</Notice></main>
+  const [filter, setFilter] = useKept('filter')
+  if (!value) return <Blank what={name} problem={problem} />
   const { run, operation, parent, parts, writes, results, outputs } = value
+  const unlisted = (run.instances?.skipped ?? 0) - parts.filter(({ state }) => state === 'Skipped' || state === 'Cancelled').length
   return (
     <main class="run">
       <header class="bar">
@@ -77,8 +79,10 @@ export function Run({ name }: { name: string }) {
         {parts.length > 0 && <Filter value={filter} onChange={setFilter} />}
         {run.message && <p class="why">{run.message}</p>}
       </header>
-      {problem && <Notice>{problem}</Notice>}
+      <ProblemAlert problem={problem} />
+      <Times run={run} />
       {parts.length > 0 && <Runs runs={parts} filter={filter} />}
+      {unlisted > 0 && !problem && <Notice>{`Skipped without a run of their own, and so not listed: ${unlisted}.`}</Notice>}
       {writes && <section><h2>Writes</h2><Writes writes={writes} dryRun={run.dryRun} /></section>}
       {results && <section><h2>Messages</h2><Results results={results} /></section>}
       {outputs?.map(({ step, yaml }) => <section key={step}><h2>Output of step {step}</h2><Yaml text={yaml} /></section>)}
@@ -86,9 +90,20 @@ export function Run({ name }: { name: string }) {
   )
 }
 
+function Times({ run: { trigger, time, started, finished } }: { run: Summary }) {
+  const show = (at: string) => <time dateTime={at}>{new Date(at).toLocaleString()}</time>
+  return (
+    <dl>
+      <dt>Trigger</dt><dd>{trigger}, {show(time)}</dd>
+      {started && <><dt>Started</dt><dd>{show(started)}</dd></>}
+      {finished && <><dt>Finished</dt><dd>{show(finished)}{started && `, after ${age(started, Date.parse(finished))}`}</dd></>}
+    </dl>
+  )
+}
+
 function Writes({ writes, dryRun }: { writes: RunWrite[]; dryRun?: boolean }) {
   return (
-    <table class="list" aria-label="Writes">
+    <table class="list rows" aria-label="Writes">
       <thead><tr><th>Kind</th><th>Name</th><th>Where</th><th>Written</th><th>Action</th></tr></thead>
       <tbody>
         {writes.map((write, i) => (
@@ -96,7 +111,7 @@ function Writes({ writes, dryRun }: { writes: RunWrite[]; dryRun?: boolean }) {
             <td>{write.kind}</td>
             <td>{[write.namespace, write.name].filter(Boolean).join('/')}</td>
             <td class="muted">{[write.target, write.host].filter(Boolean).join(' ')}</td>
-            <td>{dryRun ? 'Dry run' : write.written ? 'Yes' : 'No'}</td>
+            <td data-label="Written">{dryRun ? 'Dry run' : write.written ? 'Yes' : 'No'}</td>
             <td class="muted">{write.action}</td>
           </tr>
         ))}

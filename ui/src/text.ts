@@ -10,13 +10,28 @@ export function age(since: string | undefined, now = Date.now()): string {
   return `${Math.floor(seconds / 86400)}d`
 }
 
-export function instanceHealth(state?: string, ready?: string): Health {
-  if (state ? state === 'ACTIVE' : ready === 'True') return 'healthy'
-  return state === 'ERROR' ? 'unhealthy' : 'progressing'
+/** krop leaves an instance ACTIVE if it has lost data, or lacks an object that it names. */
+export const NOT_READY = 'Not ready'
+
+/** The same word as kubectl and krop tree show, unless that would hide that the instance is not ready. */
+export function instanceState({ state, ready }: Pick<Instance, 'state' | 'ready'>): string {
+  if (state && state !== 'ACTIVE') return state
+  if (ready === 'True') return 'ACTIVE'
+  return state ? NOT_READY : 'IN_PROGRESS'
 }
 
-/** The same word as kubectl and krop tree show. */
-export const instanceState = (instance: Instance) => instance.state ?? `Ready=${instance.ready}`
+export function stateHealth(state: string): Health {
+  if (state === 'ACTIVE') return 'healthy'
+  return state === 'ERROR' || state === NOT_READY ? 'unhealthy' : 'progressing'
+}
+
+/** A pause hides no failure, and a warning leaves nothing green. */
+export function instanceHealth(instance: Instance): Health {
+  const health = stateHealth(instanceState(instance))
+  if (health === 'unhealthy') return health
+  if (instance.paused || instance.orphaned) return 'ignored'
+  return instance.warnings ? 'progressing' : health
+}
 
 /** An object that waits for a value of its own lacks it. Others wait for a resource; the line from there names the value. */
 function waiting(node: Node, value: string): string {
@@ -45,8 +60,18 @@ const reasonOf = (node: Node) => reasons.get(node.reason ?? '')
 
 export const nodeHealth = (node: Node): Health => (reasonOf(node)?.fault ? 'unhealthy' : node.health)
 
-/** Kubernetes repeats the field in its message. */
-export const errorText = ({ field, message }: FieldError) => message.replace(`${field} in body `, '')
+const WRONG_TYPES: Record<string, string | undefined> = { integer: 'Enter a whole number.', number: 'Enter a number.' }
+
+/** Kubernetes repeats the field in its message, and quotes a value's type in place of the value. */
+export function errorText({ field, message }: FieldError): string {
+  const [, type = ''] = (field && /must be of type (\w+)/.exec(message)) || []
+  return WRONG_TYPES[type] ?? message.replace(`${field} in body `, '')
+}
+
+/** Several of Kubernetes' checks may say the same. */
+export function distinct(errors: FieldError[]): FieldError[] {
+  return [...new Map(errors.map((error) => [`${error.field} ${errorText(error)}`, error])).values()]
+}
 
 /** What a card says below the name of an object. */
 export function note(node: Node): string {

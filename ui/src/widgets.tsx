@@ -1,6 +1,6 @@
 // The inputs of the form.
 
-import type { FieldProps, WidgetProps } from '@rjsf/utils'
+import { getDecimalSeparator, type FieldProps, type WidgetProps } from '@rjsf/utils'
 import { createContext } from 'preact'
 import { useContext, useState } from 'preact/hooks'
 import type { Json } from './model'
@@ -46,7 +46,7 @@ export function TextWidget({ value, schema, onChange }: WidgetProps) {
 }
 
 /** It is for booleans too: a checkbox could not leave one unset. */
-export function SelectWidget({ value, schema, onChange }: WidgetProps) {
+export function SelectWidget({ value, schema, onChange }: Pick<WidgetProps, 'value' | 'schema' | 'onChange'>) {
   const choices = [...new Set<unknown>([undefined, ...(schema.enum ?? [true, false]), value])]
   return (
     <select {...useContext(InputAttributes)} class="input" value={choices.indexOf(value)} onChange={(event) => onChange(choices[event.currentTarget.selectedIndex])}>
@@ -64,17 +64,42 @@ function parse(text: string): Json | undefined {
   }
 }
 
-/** Takes a value without a schema. It keeps the text as it was typed, such as 1.0 on the way to 1.05. */
-export function JsonField({ formData, schema, fieldPathId, onChange }: FieldProps) {
+/** Keeps the text as it was typed, such as -0. on the way to -0.5, as long as that stands for the field's value. */
+function useTyped({ formData, fieldPathId, onChange }: FieldProps, read: (text: string) => Json | undefined): [string | undefined, (text: string) => void] {
   const [typed, setTyped] = useState('')
-  const isCurrent = JSON.stringify(parse(typed) ?? null) === JSON.stringify(formData ?? null) || (formData === '' && !typed)
-  const text = isCurrent ? typed : (JSON.stringify(formData, undefined, 2) ?? '')
-  const isNested = /^\s*[[{]/.test(text)
-  const problem = isNested && typeof formData === 'string' ? 'This is not valid JSON.' : undefined
+  // An entry of a map has '' for no value.
+  const isCurrent = JSON.stringify(read(typed) ?? null) === JSON.stringify(formData ?? null) || (formData === '' && read(typed) === undefined)
   const change = (next: string) => {
     setTyped(next)
-    onChange(parse(next), fieldPathId.path)
+    onChange(read(next), fieldPathId.path)
   }
+  return [isCurrent ? typed : undefined, change]
+}
+
+/** Text that is no decimal number stays text, which the server rejects. */
+function parseNumber(text: string): Json | undefined {
+  const plain = text.trim().replace(getDecimalSeparator(), '.')
+  if (!plain) return undefined
+  return /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(plain) && Number.isFinite(Number(plain)) ? Number(plain) : text
+}
+
+/** The library's own field rewrites the text after each key. */
+export function NumberField(props: FieldProps) {
+  const { schema, fieldPathId, onChange } = props
+  const value = props.formData as number | string | null | undefined
+  const [typed, change] = useTyped(props, parseNumber)
+  if (schema.enum) return <SelectWidget value={value} schema={schema} onChange={(choice) => onChange(choice, fieldPathId.path)} />
+  return <Text text={typed ?? String(value ?? '')} placeholder={schema.$comment} onText={change} />
+}
+
+/** Takes a value without a schema. */
+export function JsonField(props: FieldProps) {
+  const { schema } = props
+  const formData = props.formData as Json | undefined
+  const [typed, change] = useTyped(props, parse)
+  const text = typed ?? JSON.stringify(formData, undefined, 2) ?? ''
+  const isNested = /^\s*[[{]/.test(text)
+  const problem = isNested && typeof formData === 'string' ? 'This is not valid JSON.' : undefined
   return (
     <>
       <Text text={text} placeholder={schema.$comment} problem={problem} multiline={isNested} onText={change} />

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,6 +49,25 @@ func (s Step) Scopes() string {
 		return accepted.describeScopes()
 	}
 	return ""
+}
+
+// Added names the resources for which the step grants something that the existing binding does not. It is empty for a new binding.
+func (s Step) Added() (resources []string) {
+	if s.before.GetUID() == "" {
+		return nil
+	}
+	granted := claimsIn(s.before)
+	for _, claim := range s.Claims {
+		covers := func(old Claim) bool {
+			isSame := old.Resource == claim.Resource && old.Objects == claim.Objects
+			hasVerbs := slices.Contains(old.Verbs, "*") || sets.New(old.Verbs...).HasAll(claim.Verbs...)
+			return isSame && hasVerbs && !old.Rejected
+		}
+		if !claim.Rejected && !slices.ContainsFunc(granted, covers) {
+			resources = append(resources, claim.Resource)
+		}
+	}
+	return resources
 }
 
 func acceptedIn(binding *unstructured.Unstructured) claimAnswers {
