@@ -24,6 +24,8 @@ const (
 	RevisionCRD = "crd/krop.opendefense.cloud_graphrevisions.yaml"
 	// OrphanCRD defines the kind that lists what krop keeps although nothing wants it, likewise.
 	OrphanCRD = "crd/krop.opendefense.cloud_orphans.yaml"
+	// ReleasedChildCRD defines the kind that lists released data, likewise.
+	ReleasedChildCRD = "crd/krop.opendefense.cloud_releasedchildren.yaml"
 	// HostCRD defines the kind for providers' clusters, likewise.
 	HostCRD = "crd/krop.opendefense.cloud_hosts.yaml"
 	// FunctionCRD defines the kind for composition functions, likewise.

@@ -14,7 +14,7 @@ var commandsByRole = []struct {
 	commands []string
 }{
 	{"consumers and providers", []string{"bind", "catalog", "connect", "create", "logs", "plan", "tree", "ui", "why"}},
-	{"providers", []string{"consumers", "import", "init", "move", "orphans", "package", "prepare", "render", "rollback", "rollout", "run", "test", "upgrade", "validate"}},
+	{"providers", []string{"consumers", "import", "init", "instances", "move", "orphans", "package", "prepare", "render", "rollback", "rollout", "run", "test", "upgrade", "validate"}},
 	{"administrators", []string{"agent", "backup", "bootstrap", "check", "migrate", "restore", "serve"}},
 }
 

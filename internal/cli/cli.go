@@ -33,6 +33,7 @@ func AddTo(root *cobra.Command) {
 	root.AddCommand(newTreeCommand(flags), newWhyCommand(flags), newPlanCommand(flags), newConsumersCommand(flags), newRolloutCommand(flags), newRollbackCommand(flags),
 		newOrphansCommand(flags), newBindCommand(flags), newValidateCommand(flags), newRenderCommand(), newImportCommand(), newUICommand(flags))
 	root.AddCommand(newRunCommand(flags), newMoveCommand(flags))
+	root.AddCommand(newInstancesCommand(flags))
 	root.AddCommand(newConnectCommand(flags), newLogsCommand(flags))
 	root.AddCommand(newInitCommand(), newTestCommand(), newPackageCommand(), newUpgradeCommand(flags))
 	switch strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") {

@@ -72,7 +72,7 @@ be started, or its result is unknown.`,
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	own.BoolVar(&options.dryRun, "dry-run", false, "Call the functions and dry-run their writes, but make none.")
-	own.StringVar(&options.instance, "instance", "", "Run for one instance: NAME, NAMESPACE/NAME or CLUSTER/NAMESPACE/NAME, as this command prints it.")
+	own.StringVar(&options.instance, "instance", "", "Run for one instance: NAME, NAMESPACE/NAME or WORKSPACE/NAMESPACE/NAME, with the path or the id of the workspace.")
 	own.BoolVar(&options.wait, "wait", true, "Wait until the run ends.")
 	own.DurationVar(&options.timeout, "timeout", 0, "How long to wait. 0 waits until the run ends.")
 	describe(command, own, kubectl)
@@ -125,7 +125,7 @@ func parseRunInstance(text string) (*v1alpha1.RunObject, error) {
 	}
 	parts := strings.Split(text, "/")
 	if len(parts) > 3 || parts[len(parts)-1] == "" {
-		return nil, fmt.Errorf("--instance=%q: write NAME, NAMESPACE/NAME or CLUSTER/NAMESPACE/NAME", text)
+		return nil, fmt.Errorf("--instance=%q: write NAME, NAMESPACE/NAME or WORKSPACE/NAMESPACE/NAME", text)
 	}
 	parts = append(make([]string, 3-len(parts), 3), parts...)
 	return &v1alpha1.RunObject{Cluster: parts[0], Namespace: parts[1], Name: parts[2]}, nil

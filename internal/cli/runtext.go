@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path"
@@ -71,7 +72,7 @@ func runHeadline(run *v1alpha1.OperationRun) string {
 
 // runObjectText is what --instance takes. The namespace of a cluster-scoped instance is empty.
 func runObjectText(object v1alpha1.RunObject) string {
-	return object.Cluster + "/" + object.Namespace + "/" + object.Name
+	return cmp.Or(object.Workspace, object.Cluster) + "/" + object.Namespace + "/" + object.Name
 }
 
 func (p *runPrinter) details(status v1alpha1.OperationRunStatus) {

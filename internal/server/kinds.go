@@ -27,6 +27,7 @@ func OwnKinds() []Kind {
 		},
 		{definition: embedded(manifests.RevisionCRD), open: openReadOnly},
 		{definition: embedded(manifests.OrphanCRD), open: openOrphans},
+		{definition: embedded(manifests.ReleasedChildCRD), open: openReleasedChildren},
 		{definition: embedded(manifests.HostCRD), open: openHosts, annotations: []string{v1alpha1.AnnotationForceDelete, v1alpha1.AnnotationMove}},
 		{definition: embedded(manifests.FunctionCRD), open: openFunctions, annotations: []string{v1alpha1.AnnotationForceDelete}},
 		{

@@ -21,6 +21,7 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds/hosts"
 	"go.opendefense.cloud/krop/internal/kinds/hosts/hostaccess"
 	"go.opendefense.cloud/krop/internal/kinds/hosts/moves"
+	"go.opendefense.cloud/krop/internal/kinds/released"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -43,6 +44,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry/orphan"
 	"go.opendefense.cloud/krop/pkg/registry/policy"
 	"go.opendefense.cloud/krop/pkg/sharedhost"
+	"go.opendefense.cloud/krop/pkg/storage/consumerpaths"
 	"go.opendefense.cloud/krop/pkg/storage/fence"
 	"go.opendefense.cloud/krop/pkg/storage/leases"
 	"go.opendefense.cloud/krop/pkg/storage/tickets"
@@ -62,6 +64,8 @@ type krop struct {
 	leases    *leases.Leases // nil if there can be no other replica
 	events    *events.Recorder
 	orphans   *orphan.Ledger
+	released  *released.Controller
+	paths     *consumerpaths.Directory
 	addresses *addresses.Gate
 	names     *reservation.Keeper
 	// followRecords tells names of the writes of all replicas, until its context ends.
@@ -99,6 +103,10 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	if err != nil {
 		return nil, fmt.Errorf("reading the revision of etcd: %w", err)
 	}
+	paths, err := consumerpaths.Load(ctx, bindings, storage.Values(consumerpaths.Folder))
+	if err != nil {
+		return nil, fmt.Errorf("storage: %w", err)
+	}
 	to.children.Start(uint64(now.Header.Revision))
 	fences, leases, recorder := fencesOf(storage), leasesOf(storage), events.New(to.planes, bindings)
 	gate := to.publisher.KeepAddresses(storage.Values(addresses.Folder), leases)
@@ -115,6 +123,8 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	pipelines := &functionclient.Runner{Functions: functions, Limits: options.Limits, Cache: functionclient.NewCache(options.Limits)}
 	index := protection.NewIndex(storage.Backend)
 	catalog, locks, orphans := &registry.Catalog{Index: index}, &registry.Locks{}, orphan.NewLedger()
+	orphans.Paths = paths
+	releasedData := released.New(released.Config{Runtime: runtime, Planes: planes, Paths: paths})
 	blueprints := blueprintloop.NewQueue(catalog)
 	users := protection.NewFinder(catalog.Instances(), bindings)
 	namespaces := instance.NewPlaneNamespaces(planes)
@@ -123,6 +133,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	records, followRecords := reservationsOf(storage)
 	names := reservation.NewKeeper(records, planes, orphans)
 	composer.Reservations = names
+	composer.Paths = paths
 	composer.Cache, composer.SharedHost = to.children, sharedhost.NewGate(planes)
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
 	marker := usages.New(catalog, planes, bindings)
@@ -152,12 +163,13 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		IsPaused: catalog.IsPaused, Height: catalog.Height, IsLoading: catalog.Loading, HasLoaded: catalog.Synced, IsNamespaceEnding: namespaces.IsEnding,
 		Unbindings: storage.Values(unbindingsFolder), Kcp: to.publisher, CheckNamespaces: true, Stored: catalog.StoredChild,
 		Orphans: orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
-		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker,
+		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker, Released: releasedData,
 	})
 	composer.Neighbours = instances.Neighbours()
 	composer.Fleet = fleet{providerHosts, catalog, instances}
 	providerHosts.Mover = &moves.Mover{Catalog: catalog, Planes: planes, Composer: composer}
-	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle, marker.Handle, defaults.Handle))
+	notePath := func(event kcp.Event) { paths.Note(event.Cluster) }
+	bindings.Subscribe(kcp.ToAll(notePath, instances.Handle, blueprints.Handle, marker.Handle, defaults.Handle))
 	providerHosts.Subscribe(instances.HostChanged)
 	providerHosts.Subscribe(blueprints.HostChanged)
 
@@ -176,7 +188,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, names: names, policies: policies, sharedHost: composer.SharedHost, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
 		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory, defaults: defaults, followRecords: followRecords,
-		addresses: gate,
+		addresses: gate, released: releasedData, paths: paths,
 	}, nil
 }
 

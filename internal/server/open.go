@@ -56,6 +56,10 @@ func openOrphans(ctx context.Context, h *home, store *kind.Store) (parts, error)
 	return parts{storage: orphan.NewREST(h.orphans, store, h.export.Cluster)}, h.orphans.Open(ctx, store, h.records(store))
 }
 
+func openReleasedChildren(_ context.Context, h *home, store *kind.Store) (parts, error) {
+	return parts{storage: h.released.Open(store, h.export.Cluster), run: h.released.Run}, nil
+}
+
 func openHosts(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 	users := &hosts.Users{
 		Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Catalog: h.catalog, Orphans: h.orphans,

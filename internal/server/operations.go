@@ -19,7 +19,7 @@ func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error
 		StoredFunctions: h.records(h.stores["Function"]), StoredHosts: h.records(h.stores["Host"]),
 		Storage: h.storage.Backend, Changes: h.storage.Values(operationChangesFolder),
 		Catalog: h.catalog, Planes: h.kcp.planes, SharedHost: h.sharedHost, Claims: h.kcp.bindings, Functions: h.functions,
-		Runtime: h.runtime, Clock: clock.RealClock{},
+		Runtime: h.runtime, Paths: h.paths, Clock: clock.RealClock{},
 	})
 	h.kcp.publisher.SetOperations(h.operations)
 	run := func(ctx context.Context) error {

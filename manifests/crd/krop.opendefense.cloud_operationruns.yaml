@@ -44,6 +44,10 @@ spec:
       name: Message
       priority: 1
       type: string
+    - jsonPath: .spec.instance.workspace
+      name: Workspace
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -95,6 +99,10 @@ spec:
                   uid:
                     description: uid of the object.
                     type: string
+                  workspace:
+                    description: workspace is the path of that cluster, if krop has
+                      seen a binding there.
+                    type: string
                 required:
                 - name
                 type: object
@@ -134,6 +142,10 @@ spec:
                     type: string
                   uid:
                     description: uid of the object.
+                    type: string
+                  workspace:
+                    description: workspace is the path of that cluster, if krop has
+                      seen a binding there.
                     type: string
                 required:
                 - name

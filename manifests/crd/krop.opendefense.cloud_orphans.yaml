@@ -43,6 +43,10 @@ spec:
       name: Outside Name
       priority: 1
       type: string
+    - jsonPath: .spec.instance.workspace
+      name: Workspace
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -201,8 +205,8 @@ spec:
                       the Orphan.
                     type: string
                   workspace:
-                    description: workspace is the path of that workspace, if the orphan
-                      is an instance and krop has seen a binding there.
+                    description: workspace is the path of that workspace, if krop
+                      has seen a binding there.
                     type: string
                 required:
                 - cluster

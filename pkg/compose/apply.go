@@ -112,6 +112,9 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		plan = w.planner.plan(ctx)
 	}
 
+	// A namespace that is a child exists only now.
+	w.writer.setup.Annotate(ctx, w.scope.request.subject(), plan)
+
 	// The status comes last, since it describes all that was written.
 	result, err = ap.conclude(ctx, plan, stored, statuses)
 	if sideErr != nil && result.Err == nil {

@@ -42,6 +42,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/childcache"
 	"go.opendefense.cloud/krop/pkg/sharedhost"
+	"go.opendefense.cloud/krop/pkg/storage/consumerpaths"
 	"go.opendefense.cloud/krop/pkg/workload"
 	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
@@ -240,6 +241,8 @@ type Composer struct {
 	Cache *childcache.Cache
 	// SharedHost says which namespaces are open to a provider. If it is nil, all are. It must not be changed once the composer is used.
 	SharedHost *sharedhost.Gate
+	// Paths names consumers on their isolated namespaces; may be nil. It must not be changed once the composer is used.
+	Paths *consumerpaths.Directory
 
 	planes    plane.Planes
 	consumers Consumers

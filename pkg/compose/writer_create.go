@@ -34,7 +34,7 @@ func (w *writer) create(ctx context.Context, at plane.Plane, a attempt) (*unstru
 	if !w.setup.IsEmpty(w.scope.request.subject()) { // the namespace has gone since it was set up
 		return nil, err
 	}
-	if err := namespacesetup.Create(ctx, w.scope.request.subject(), at, a.child.Key.Namespace); err != nil {
+	if err := w.setup.Create(ctx, w.scope.request.subject(), at, a.child.Key.Namespace); err != nil {
 		return nil, err
 	}
 	return at.Create(ctx, a.node.GVR, a.child.Object, w.scope.createOptions(a.node.Node))

@@ -89,6 +89,8 @@ type Neighbours interface {
 	IsOccupied(ctx context.Context, container Child) (bool, error)
 	// RecordRelease tells the containers of a child that they have to stay. Call it before a child that stays leaves its inventory.
 	RecordRelease(ctx context.Context, child Child) error
+	// ReportRelease lists a child for its provider, if it holds data. Call it before the child is released, so that a crash loses nothing.
+	ReportRelease(ctx context.Context, child Child, live *unstructured.Unstructured, data v1alpha1.DataMark) error
 	// ReadContents asks the plane whether a container has released data in it. Call it before the container is deleted. It makes orphans
 	// of the data that no instance lists, and then fails with ErrNewOrphans.
 	ReadContents(ctx context.Context, container Child, at plane.Plane) (hasReleased bool, err error)
@@ -113,6 +115,11 @@ func (NoNeighbours) IsOccupied(context.Context, Child) (bool, error) { return fa
 
 // RecordRelease implements Neighbours.
 func (NoNeighbours) RecordRelease(context.Context, Child) error { return nil }
+
+// ReportRelease implements Neighbours.
+func (NoNeighbours) ReportRelease(context.Context, Child, *unstructured.Unstructured, v1alpha1.DataMark) error {
+	return nil
+}
 
 // ReadContents implements Neighbours.
 func (NoNeighbours) ReadContents(context.Context, Child, plane.Plane) (bool, error) {

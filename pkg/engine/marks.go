@@ -92,7 +92,7 @@ func Released(child *unstructured.Unstructured, instance v1alpha1.InstanceKey, i
 func withoutPrefix(in map[string]string) map[string]string {
 	out := maps.Clone(in)
 	maps.DeleteFunc(out, func(key, _ string) bool {
-		isOfNamespace := key == v1alpha1.LabelIsolatedProvider || key == v1alpha1.LabelIsolatedConsumer
+		isOfNamespace := key == v1alpha1.LabelIsolatedProvider || key == v1alpha1.LabelIsolatedConsumer || key == v1alpha1.AnnotationConsumerPath
 		return strings.HasPrefix(key, v1alpha1.Prefix) && !v1alpha1.IsOwnAnnotation(key) && !isOfNamespace
 	})
 	return out

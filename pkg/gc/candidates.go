@@ -124,6 +124,7 @@ func (k *servedKind) checkChild(of planeResource, event watch.EventType, child m
 	found := k.candidateOf(of, child)
 	if event == watch.Added {
 		k.controller.neighbours.checkClaimsOf(found)
+		k.controller.config.Released.ChildAdded(k.export, found.uid)
 	}
 	if record := k.controller.config.Orphans.Get(found.id()); record != nil {
 		k.controller.addCandidate(candidateOfRecord(record.Spec))

@@ -77,6 +77,8 @@ type InstanceConfig struct {
 	Stored deletion.Stored
 	// Orphans records what is kept. If it is nil, grace periods begin anew with each start.
 	Orphans *orphan.Ledger
+	// Released lists the data that is released. May be nil.
+	Released ReleasedData
 	// OrphanGracePeriod is how long orphans without data are kept, and ProviderGracePeriod the same for those of an absent provider.
 	OrphanGracePeriod, ProviderGracePeriod time.Duration
 	// Leases say which consumers are this replica's; nil if there is no other replica.
@@ -142,6 +144,9 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	}
 	if c.Orphans == nil {
 		c.Orphans = orphan.NewLedger()
+	}
+	if c.Released == nil {
+		c.Released = noReleasedData{}
 	}
 	if c.IsPaused == nil {
 		c.IsPaused = func(v1alpha1.ExportKey) bool { return false }

@@ -134,6 +134,9 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 		if err := s.neighbours.RecordRelease(ctx, o.child()); err != nil {
 			return 0, err
 		}
+		if err := s.neighbours.ReportRelease(ctx, o.child(), o.live, facts.Data); err != nil {
+			return 0, err
+		}
 		released := engine.Released(o.live, o.instanceKey(), o.instance, facts.Policy)
 		_, err = o.at.Update(ctx, o.found.GVR, released, plane.WriteOptions{FieldManager: engine.FieldManager(o.instance)})
 	default:

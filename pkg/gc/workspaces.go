@@ -40,6 +40,12 @@ func (n *neighbours) pathOf(cluster logicalcluster.Name) logicalcluster.Path {
 	return path
 }
 
+// MayHaveInstancesIn is true if a workspace has instances, and until all instances are known.
+func (l *InstanceController) MayHaveInstancesIn(cluster logicalcluster.Name) bool {
+	hasInstances := func(kind *servedKind) bool { return kind.index.hasInstancesIn(cluster) }
+	return l.neighbours.checkLoaded() != nil || slices.ContainsFunc(l.allKinds(), hasInstances)
+}
+
 // recallPaths reads the paths that Orphans have kept across a restart.
 func (n *neighbours) recallPaths(records []v1alpha1.OrphanSpec) {
 	for _, record := range records {

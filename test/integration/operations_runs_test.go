@@ -22,12 +22,13 @@ func TestAnOperationRunsForTheInstancesOfAllConsumers(t *testing.T) {
 	wantTexts(t, c.run(0, "--dry-run"), "create ConfigMap default/", "(host, dry run)", "3 succeeded")
 	must(t, c.hasWritten(c.host, configMaps))
 
-	wantTexts(t, c.run(0), c.east.cluster()+"/default/fern: Succeeded", "(host)", "Succeeded (3 succeeded, 0 failed, 0 skipped of 3 instances)")
+	wantTexts(t, c.run(0), c.east.user.Workspace()+"/default/fern: Succeeded", "(host)", "Succeeded (3 succeeded, 0 failed, 0 skipped of 3 instances)")
 	must(t, c.hasWritten(c.host, configMaps, "fern", "fern", "ivy"))
 	c.awaitEvent(c.west, "ivy", v1alpha1.ReasonOperationSucceeded)
 
 	wantTexts(t, c.run(2, "--instance=fern"), "2 instances have this name")
 	c.run(0, "--instance="+c.west.cluster()+"/default/cactus")
+	c.run(0, "--dry-run", "--instance="+c.east.user.Workspace()+"/default/fern")
 	must(t, c.hasWritten(c.host, configMaps, "fern", "fern", "ivy", "cactus"))
 }
 

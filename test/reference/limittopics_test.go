@@ -16,6 +16,7 @@ var topics = []topic{
 		{"pkg/engine", "maxRunResult", "size of the status that is kept of a finished `RunOnce` child", "bytes", leftOut},
 		{"pkg/registry/instance", "maxQuotas", "number of ResourceQuotas in the instance's namespace", "", "the write is rejected"},
 		{"pkg/gc", "maxReports", "number of Orphans for objects without an instance in a consumer's workspace, for each API", "", leftOut},
+		{"internal/kinds/released", "maxRecords", "number of ReleasedChildren of one consumer, for each provider", "", "further data is released without one"},
 	}},
 	{"Blueprints and Hosts", "bounds_blueprint.go", []constant{
 		{"pkg/engine/kro", "maxGeneratedKeys", "number of generated keys in a Secret", "", budget.Invalid},

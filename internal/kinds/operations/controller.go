@@ -24,6 +24,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 	"go.opendefense.cloud/krop/pkg/sharedhost"
+	"go.opendefense.cloud/krop/pkg/storage/consumerpaths"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
@@ -55,6 +56,8 @@ type Config struct {
 	SharedHost *sharedhost.Gate
 	Claims     registry.AcceptedClaims
 	Functions  Functions
+	// Paths names the workspaces of instances; may be nil.
+	Paths *consumerpaths.Directory
 	// Clock tells the time for schedules.
 	Clock clock.PassiveClock
 }

@@ -124,8 +124,9 @@ func (f *feed) selects(object *unstructured.Unstructured) bool {
 }
 
 func (f *feed) observe(object *unstructured.Unstructured) (seen observation, err error) {
-	if seen.object = instanceOf(object); f.op.Spec.Watch != nil {
-		seen.object.Cluster = ""
+	seen.object = instanceOf(object, f.Paths)
+	if f.op.Spec.Watch != nil {
+		seen.object.Cluster, seen.object.Workspace = "", ""
 	}
 	if f.op.OnChange == nil {
 		whole := object.DeepCopy()

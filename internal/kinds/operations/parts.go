@@ -58,7 +58,7 @@ func (b *batch) selected(ctx context.Context) (map[types.UID]v1alpha1.RunObject,
 	versions := make(map[types.UID]string, len(instances))
 	for i := range instances {
 		if b.op.Instances.Matches(labels.Set(instances[i].GetLabels())) {
-			selected[instances[i].GetUID()] = instanceOf(&instances[i])
+			selected[instances[i].GetUID()] = instanceOf(&instances[i], b.Paths)
 			versions[instances[i].GetUID()] = instances[i].GetResourceVersion()
 		}
 	}

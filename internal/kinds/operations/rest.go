@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/storage/consumerpaths"
 )
 
 // NewREST serves the Operations of a controller.
@@ -139,8 +141,7 @@ func (r requests) findInstance(ctx context.Context, op *v1alpha1.Operation, want
 	}
 	var found []v1alpha1.RunObject
 	for i := range instances {
-		is := instanceOf(&instances[i])
-		if is.Name == wanted.Name && operationplan.Fits(wanted.Cluster, is.Cluster) && operationplan.Fits(wanted.Namespace, is.Namespace) && operationplan.Fits(wanted.UID, is.UID) {
+		if is := instanceOf(&instances[i], r.Paths); isRequested(is, wanted) {
 			found = append(found, is)
 		}
 	}
@@ -154,14 +155,24 @@ func (r requests) findInstance(ctx context.Context, op *v1alpha1.Operation, want
 	}
 }
 
-func instanceOf(instance *unstructured.Unstructured) v1alpha1.RunObject {
+// isRequested takes the path of a workspace for its id, as kcp does.
+func isRequested(is, wanted v1alpha1.RunObject) bool {
+	isInCluster := operationplan.Fits(wanted.Cluster, is.Cluster) || wanted.Cluster == is.Workspace
+	if !isInCluster || !operationplan.Fits(wanted.Workspace, is.Workspace) {
+		return false
+	}
+	return is.Name == wanted.Name && operationplan.Fits(wanted.Namespace, is.Namespace) && operationplan.Fits(wanted.UID, is.UID)
+}
+
+func instanceOf(instance *unstructured.Unstructured, paths *consumerpaths.Directory) v1alpha1.RunObject {
+	cluster := logicalcluster.From(instance)
 	return v1alpha1.RunObject{
-		Cluster: logicalcluster.From(instance).String(), Namespace: instance.GetNamespace(), Name: instance.GetName(), UID: instance.GetUID(),
+		Cluster: cluster.String(), Workspace: paths.Of(cluster).String(), Namespace: instance.GetNamespace(), Name: instance.GetName(), UID: instance.GetUID(),
 	}
 }
 
 func describe(object v1alpha1.RunObject) string {
-	return path.Join(object.Cluster, object.Namespace, object.Name)
+	return path.Join(cmp.Or(object.Workspace, object.Cluster), object.Namespace, object.Name)
 }
 
 func invalid(op *v1alpha1.Operation, errs ...*field.Error) error {

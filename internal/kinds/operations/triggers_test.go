@@ -198,7 +198,7 @@ func TestTheRunOfAFasterReplicaIsNoChange(t *testing.T) {
 	instance, err := s.instances.Get(s.ctx, s.instanceKey("alpha/db"))
 	s.must(err)
 	run := newRun(s.operation(), "faster", v1alpha1.TriggerChange, s.clock.Now())
-	run.Spec.Instance, run.Spec.Change, run.Spec.ValueHash = new(instanceOf(instance)), 1, s.operation().Status.Trigger+":not seen yet"
+	run.Spec.Instance, run.Spec.Change, run.Spec.ValueHash = new(instanceOf(instance, nil)), 1, s.operation().Status.Trigger+":not seen yet"
 	s.must(s.controller.runs.save(s.ctx, run))
 	s.awaitCondition(v1alpha1.ConditionSucceeded, "Succeeded")
 	s.awaitPass()

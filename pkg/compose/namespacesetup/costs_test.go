@@ -67,7 +67,7 @@ func TestANamespaceThatIsSetUpCostsOneRoundTripForAllItsAPIs(t *testing.T) {
 				policy := engine.Child{Key: v1alpha1.ObjectKey{Name: "policy"}, Object: &unstructured.Unstructured{}}
 				policy.Object.SetName(policy.Key.Name)
 				of.Program.Blueprint, of.Program.NamespaceObjects = fmt.Sprint(api), append(of.Program.NamespaceObjects, policy)
-				if failures := New(host, noSiblings{}, recent).Ensure(t.Context(), of, &engine.Plan{}, false); len(failures) > 0 {
+				if failures := New(host, noSiblings{}, recent, nil).Ensure(t.Context(), of, &engine.Plan{}, false); len(failures) > 0 {
 					t.Fatal(failures)
 				}
 			}

@@ -80,7 +80,7 @@ func (s *Setup) ensureIsolated(ctx context.Context, of pass.Instance, name strin
 	wanted := labels.Set(of.Isolation().Labels())
 	switch live, err := at.Get(ctx, plane.Object{GVR: pass.Namespaces.WithVersion("v1"), Name: name}); {
 	case apierrors.IsNotFound(err):
-		return Create(ctx, of, at, name)
+		return s.Create(ctx, of, at, name)
 	case err != nil, hasLabels(live, wanted):
 		return err
 	default:
@@ -89,15 +89,27 @@ func (s *Setup) ensureIsolated(ctx context.Context, of pass.Instance, name strin
 }
 
 // Create creates one of the consumer's isolated namespaces, unless it exists.
-func Create(ctx context.Context, of pass.Instance, at plane.Plane, name string) error {
-	namespace := &unstructured.Unstructured{}
-	namespace.SetAPIVersion("v1")
-	namespace.SetKind("Namespace")
-	namespace.SetName(name)
+func (s *Setup) Create(ctx context.Context, of pass.Instance, at plane.Plane, name string) error {
+	namespace := namespaceNamed(name)
 	namespace.SetLabels(of.Isolation().Labels())
+	path := s.paths.Of(of.Consumer)
+	if !path.Empty() {
+		v1alpha1.Annotate(namespace, v1alpha1.AnnotationConsumerPath, path.String())
+	}
 	_, err := at.Create(ctx, pass.Namespaces.WithVersion("v1"), namespace, plane.WriteOptions{FieldManager: namespaceManager})
 	if apierrors.IsAlreadyExists(err) {
 		return nil
 	}
+	if err == nil && !path.Empty() {
+		s.recent.noteAnnotated(annotatedNamespace{host: of.HostKey(), name: name})
+	}
 	return err
+}
+
+func namespaceNamed(name string) *unstructured.Unstructured {
+	namespace := &unstructured.Unstructured{}
+	namespace.SetAPIVersion("v1")
+	namespace.SetKind("Namespace")
+	namespace.SetName(name)
+	return namespace
 }

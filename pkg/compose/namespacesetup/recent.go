@@ -23,6 +23,8 @@ const maxRecent = 1 << 16
 type Recent struct {
 	// checks has the last check of each checkedNamespace.
 	checks *lru.Cache
+	// annotated has the time of the last check of each annotatedNamespace.
+	annotated *lru.Cache
 }
 
 type check struct {
@@ -36,7 +38,7 @@ type check struct {
 const AnyAge time.Duration = math.MaxInt64
 
 // NewRecent returns a Recent that knows no namespace.
-func NewRecent() *Recent { return &Recent{checks: lru.New(maxRecent)} }
+func NewRecent() *Recent { return &Recent{checks: lru.New(maxRecent), annotated: lru.New(maxRecent)} }
 
 // checkedNamespace is a namespace that was set up. Blueprints that name the same labels and objects get the same ones, and share a check.
 type checkedNamespace struct {

@@ -14,6 +14,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/storage/consumerpaths"
 )
 
 // Blueprints knows the blueprints that share namespaces.
@@ -37,6 +38,7 @@ type Setup struct {
 	planes     plane.Planes
 	blueprints Blueprints
 	recent     *Recent
+	paths      *consumerpaths.Directory
 
 	// contents has the *content of each namespace.
 	contents sync.Map
@@ -46,9 +48,9 @@ type Setup struct {
 	done map[string]error
 }
 
-// New begins a pass. It makes no call.
-func New(planes plane.Planes, blueprints Blueprints, recent *Recent) *Setup {
-	return &Setup{planes: planes, blueprints: blueprints, recent: recent, done: map[string]error{}}
+// New begins a pass. It makes no call. paths may be nil.
+func New(planes plane.Planes, blueprints Blueprints, recent *Recent, paths *consumerpaths.Directory) *Setup {
+	return &Setup{planes: planes, blueprints: blueprints, recent: recent, paths: paths, done: map[string]error{}}
 }
 
 func (s *Setup) wanted(of pass.Instance, namespace string) *content {

@@ -75,7 +75,7 @@ func TestANamespaceComesBeforeItsChildrenOnlyIfSomethingNeedsIt(t *testing.T) {
 			HostNamespaces: []string{of.Isolation().Namespace("")},
 			Nodes:          []engine.NodePlan{{Node: &engine.Node{Target: v1alpha1.TargetHost, Composed: c.isComposed}}},
 		}
-		failures := New(host, noSiblings{}, NewRecent()).Ensure(t.Context(), of, plan, c.isMoving)
+		failures := New(host, noSiblings{}, NewRecent(), nil).Ensure(t.Context(), of, plan, c.isMoving)
 		if len(failures) > 0 || !slices.Equal(host.created, c.want) {
 			t.Errorf("%s: created %v with %v, want %v", name, host.created, failures, c.want)
 		}
@@ -85,7 +85,7 @@ func TestANamespaceComesBeforeItsChildrenOnlyIfSomethingNeedsIt(t *testing.T) {
 func TestPassesRepeatOnlyASetupThatHasFailed(t *testing.T) {
 	host, recent := &emptyHost{err: errUnreadableHost}, NewRecent()
 	pass := func() []error {
-		return New(host, noSiblings{}, recent).Ensure(t.Context(), isolatedInstance(true), &engine.Plan{}, false)
+		return New(host, noSiblings{}, recent, nil).Ensure(t.Context(), isolatedInstance(true), &engine.Plan{}, false)
 	}
 	if failures := pass(); len(failures) != 1 || strings.Contains(failures[0].Error(), host.err.Error()) {
 		t.Fatalf("got %v, want one failure without the host's words", failures)
@@ -104,7 +104,7 @@ func TestOnlyAPassForAChangeReliesOnAnOldCheck(t *testing.T) {
 		checks := func(age time.Duration) bool {
 			host.created = nil
 			of.SetupAge = age
-			if failures := New(host, noSiblings{}, recent).Ensure(t.Context(), of, &engine.Plan{}, false); len(failures) > 0 {
+			if failures := New(host, noSiblings{}, recent, nil).Ensure(t.Context(), of, &engine.Plan{}, false); len(failures) > 0 {
 				t.Fatal(failures)
 			}
 			return len(host.created) > 0

@@ -69,7 +69,7 @@ const withoutConsumer = " outside of that workspace"
 // Sort puts the orphans of one blueprint, and of one instance, next to each other.
 func Sort(orphans []v1alpha1.Orphan) {
 	key := func(o v1alpha1.Orphan) []string {
-		return slices.Concat([]string{o.Spec.Export.Cluster, o.Spec.Blueprint}, instanceCells(o.Spec), objectCells(o.Spec), []string{o.Name})
+		return slices.Concat([]string{o.Spec.Export.Cluster, o.Spec.Blueprint}, instanceCells(o.Spec), ObjectCells(o.Spec), []string{o.Name})
 	}
 	slices.SortFunc(orphans, func(a, b v1alpha1.Orphan) int { return slices.Compare(key(a), key(b)) })
 }
@@ -87,7 +87,7 @@ func Extent(spec v1alpha1.OrphanSpec) string {
 		return quote.Printable(child)
 	case spec.Instance != nil:
 		return quote.Printable(fmt.Sprintf("instance %s of blueprint %s in workspace %s, with its children%s",
-			path.Join(spec.Instance.Namespace, spec.Instance.Name), spec.Blueprint, spec.Instance.Cluster, reach[spec.Cause]))
+			path.Join(spec.Instance.Namespace, spec.Instance.Name), spec.Blueprint, exactWorkspaceOf(spec.Instance), reach[spec.Cause]))
 	default:
 		return quote.Printable(fmt.Sprintf("blueprint %s in workspace %s, once its instances are gone", spec.Blueprint, spec.Export.Cluster))
 	}
@@ -137,7 +137,7 @@ func (t Table) Write(out io.Writer, orphans []v1alpha1.Orphan) error {
 	for _, orphan := range orphans {
 		spec := orphan.Spec
 		t.writeRow(table, slices.Concat(
-			[]string{spec.Export.Cluster, orphan.Name, spec.Blueprint}, instanceCells(spec), objectCells(spec),
+			[]string{spec.Export.Cluster, orphan.Name, spec.Blueprint}, instanceCells(spec), ObjectCells(spec),
 			[]string{duration.HumanDuration(max(0, t.Now.Sub(spec.Since.Time))), why(spec), t.kept(orphan)},
 		))
 	}
@@ -193,10 +193,19 @@ func instanceCells(spec v1alpha1.OrphanSpec) []string {
 	if spec.Instance == nil {
 		return []string{"", ""}
 	}
-	return []string{spec.Instance.Cluster, path.Join(spec.Instance.Namespace, spec.Instance.Name)}
+	return []string{cmp.Or(spec.Instance.Workspace, spec.Instance.Cluster), path.Join(spec.Instance.Namespace, spec.Instance.Name)}
 }
 
-func objectCells(spec v1alpha1.OrphanSpec) []string {
+// exactWorkspaceOf has the id too, since a later workspace can have the same path.
+func exactWorkspaceOf(instance *v1alpha1.OrphanInstance) string {
+	if instance.Workspace == "" {
+		return instance.Cluster
+	}
+	return fmt.Sprintf("%s (%s)", instance.Workspace, instance.Cluster)
+}
+
+// ObjectCells say on which plane an orphan is, and what it is.
+func ObjectCells(spec v1alpha1.OrphanSpec) []string {
 	switch {
 	case spec.Name != nil:
 		return []string{strings.TrimSpace(string(spec.Name.Target) + " " + spec.Name.Host), outsideName(spec.Name)}

@@ -18,6 +18,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/storage/consumerpaths"
 )
 
 // ID identifies the record of an instance or a child. That of the export's blueprint has no UID.
@@ -48,6 +49,9 @@ func Of(export v1alpha1.ExportKey, blueprint string) v1alpha1.OrphanSpec {
 // Ledger has the records of all orphans. Reads come from memory, may be late, and return records that must not be changed. Safe for
 // concurrent use, also by several replicas.
 type Ledger struct {
+	// Paths names the workspaces of new records; may be nil. It must not be changed once the ledger is used.
+	Paths *consumerpaths.Directory
+
 	store   store
 	changed func(v1alpha1.OrphanSpec)
 	// nameChanged takes the place of changed for names.
@@ -140,6 +144,7 @@ func losesChildren(instance deletion.Facts) bool {
 }
 
 func (l *Ledger) write(ctx context.Context, stored *v1alpha1.Orphan, spec v1alpha1.OrphanSpec) error {
+	spec.Instance = l.withPath(spec.Instance, stored)
 	if stored != nil && equality.Semantic.DeepEqual(stored.Spec, spec) {
 		return nil
 	}
@@ -155,6 +160,22 @@ func (l *Ledger) write(ctx context.Context, stored *v1alpha1.Orphan, spec v1alph
 		klog.FromContext(ctx).Info("keeping an orphan; krop orphans lists it", "blueprint", spec.Blueprint, "export", id.Export.String(), "uid", id.UID, "reason", spec.Cause)
 	}
 	return l.store.put(ctx, next)
+}
+
+// withPath returns a copy that names the consumer's workspace. A record keeps the path when nothing else knows it any more.
+func (l *Ledger) withPath(instance *v1alpha1.OrphanInstance, stored *v1alpha1.Orphan) *v1alpha1.OrphanInstance {
+	if instance == nil {
+		return nil
+	}
+	named := *instance
+	named.Workspace = cmp.Or(named.Workspace, l.Paths.Of(logicalcluster.Name(named.Cluster)).String())
+	if stored == nil {
+		return &named
+	}
+	if earlier := stored.Spec.Instance; earlier != nil && earlier.Cluster == named.Cluster {
+		named.Workspace = cmp.Or(named.Workspace, earlier.Workspace)
+	}
+	return &named
 }
 
 // Forget removes the record of an object that is gone, or wanted again. A record that is not in memory yet stays: the subscriber is

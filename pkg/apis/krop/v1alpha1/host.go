@@ -220,6 +220,9 @@ const (
 	NamespacesIsolated HostNamespaces = "Isolated"
 )
 
+// AnnotationConsumerPath, on an isolated namespace, is the path of the consumer's workspace. It is for people and for cost tools.
+const AnnotationConsumerPath = Prefix + "consumer-path"
+
 // Labels of an isolated namespace, for the policies of the host's operator.
 const (
 	// LabelIsolatedProvider is the logical cluster of the provider's workspace.

@@ -42,6 +42,7 @@ const (
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Dry Run",type=boolean,priority=1,JSONPath=`.spec.dryRun`
 // +kubebuilder:printcolumn:name="Message",type=string,priority=1,JSONPath=`.status.message`
+// +kubebuilder:printcolumn:name="Workspace",type=string,priority=1,JSONPath=`.spec.instance.workspace`
 type OperationRun struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -133,6 +134,11 @@ type RunObject struct {
 	//
 	// +optional
 	Cluster string `json:"cluster,omitempty"`
+
+	// workspace is the path of that cluster, if krop has seen a binding there.
+	//
+	// +optional
+	Workspace string `json:"workspace,omitempty"`
 
 	// namespace of the object, if it has one.
 	//
@@ -366,7 +372,7 @@ type RunRequest struct {
 	ID     string `json:"id"`
 	DryRun bool   `json:"dryRun,omitempty"`
 	// Instance limits the run to one instance, whatever the selector and when say. Cluster and namespace may be left out if only one
-	// instance has the name.
+	// instance has the name. The cluster may also be given as the path of its workspace.
 	Instance *RunObject `json:"instance,omitempty"`
 }
 

@@ -21,6 +21,7 @@ import (
 // +kubebuilder:printcolumn:name="Kept",type=string,JSONPath=`.spec.kept`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.spec.since`
 // +kubebuilder:printcolumn:name="Outside Name",type=string,JSONPath=`.spec.name.value`,priority=1
+// +kubebuilder:printcolumn:name="Workspace",type=string,JSONPath=`.spec.instance.workspace`,priority=1
 type Orphan struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -89,7 +90,7 @@ type OrphanInstance struct {
 	// cluster is the logical cluster of the consumer's workspace.
 	Cluster string `json:"cluster"`
 
-	// workspace is the path of that workspace, if the orphan is an instance and krop has seen a binding there.
+	// workspace is the path of that workspace, if krop has seen a binding there.
 	//
 	// +optional
 	Workspace string `json:"workspace,omitempty"`
