@@ -8,6 +8,7 @@ ignore ./ui/node_modules
 require (
 	github.com/KimMachineGun/automemlimit v1.0.2
 	github.com/Masterminds/semver/v3 v3.5.0
+	github.com/coder/websocket v1.8.17
 	github.com/coreos/go-semver v0.3.1
 	github.com/crossplane/function-sdk-go v0.7.1
 	github.com/fluxcd/cli-utils v1.2.3

@@ -13,8 +13,8 @@ var commandsByRole = []struct {
 	role     string
 	commands []string
 }{
-	{"consumers and providers", []string{"bind", "catalog", "connect", "create", "logs", "plan", "tree", "ui", "why"}},
-	{"providers", []string{"consumers", "import", "init", "instances", "move", "orphans", "package", "prepare", "render", "rollback", "rollout", "run", "test", "upgrade", "validate"}},
+	{"consumers and providers", []string{"bind", "catalog", "connect", "create", "exec", "logs", "plan", "port-forward", "run", "tree", "ui", "why"}},
+	{"providers", []string{"consumers", "import", "init", "instances", "move", "orphans", "package", "prepare", "render", "rollback", "rollout", "test", "upgrade", "validate"}},
 	{"administrators", []string{"agent", "backup", "bootstrap", "check", "migrate", "restore", "serve"}},
 }
 

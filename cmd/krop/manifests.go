@@ -10,16 +10,18 @@ import (
 func newManifestsCommand() *cobra.Command {
 	settings := install.Settings{}
 	command := &cobra.Command{
-		Use:     "manifests host|workloads|provider|root|argocd",
+		Use:     "manifests host|workloads|portforward|exec|provider|root|argocd",
 		Short:   "Print the manifests that give krop its rights",
 		GroupID: "administrators",
 		Long: `Print manifests to read, edit and apply. The command contacts no server.
 
-  host       krop's rights on the host: blueprints may create ConfigMaps, Secrets and ServiceAccounts
-  workloads  more rights on the host, for Deployments, Jobs and the like. They give providers control of the cluster
-  provider   what krop prepare applies in a provider's workspace
-  root       what krop bootstrap applies in the workspace root
-  argocd     Argo CD's health check for blueprints and instances, in Lua. With --patch, a merge patch for argocd-cm`,
+  host         krop's rights on the host: blueprints may create ConfigMaps, Secrets and ServiceAccounts
+  workloads    more rights on the host, for Deployments, Jobs and the like. They give providers control of the cluster
+  portforward  the right on the host that resources with expose: [portforward] need
+  exec         the right on the host that resources with expose: [exec] need
+  provider     what krop prepare applies in a provider's workspace
+  root         what krop bootstrap applies in the workspace root
+  argocd       Argo CD's health check for blueprints and instances, in Lua. With --patch, a merge patch for argocd-cm`,
 		Example: `  krop manifests host | kubectl apply -f -
 
   # If krop runs in the host as a pod
@@ -32,7 +34,7 @@ func newManifestsCommand() *cobra.Command {
   kubectl -n argocd patch configmap argocd-cm --type=merge \
     --patch "$(krop manifests argocd --patch --kinds=Project.example.org)"`,
 		Args:      cobra.ExactArgs(1),
-		ValidArgs: []string{"host", "workloads", "provider", "root", "argocd"},
+		ValidArgs: []string{"host", "workloads", "portforward", "exec", "provider", "root", "argocd"},
 		RunE: func(command *cobra.Command, args []string) error {
 			content, err := install.Manifests(args[0], settings)
 			if err != nil {

@@ -56,8 +56,8 @@
 
 - name: security-logs
   breaks: "docs/security.md: the Pods of exposed logs are found from the UIDs in the instance's status"
-  file: pkg/workload/podlog/sources.go
-  replace: 'child.GetUID() != row.UID || !engine'
+  file: pkg/workload/exposed/pods.go
+  replace: 'object.GetUID() != c.UID || !engine'
   with: '!engine'
   package: pkg/workload/podlog
   test: TestOnlyTheInstancesOwnContainersAreRead
@@ -157,3 +157,19 @@
   with: 'func() (context.Context, error) { return ctx, nil }()'
   package: pkg/apiserver
   test: TestAShardGetsNothingWithoutTheExportsSecret
+
+- name: security-session-tickets
+  breaks: 'docs/security.md: a ticket opens one session, for one instance and the same parameters'
+  file: pkg/apiserver/session.go
+  replace: 'asked.UID, asked.Subresource, asked.Query().Encode())'
+  with: 'asked.Key.Name, asked.Subresource, asked.Query().Encode())'
+  package: pkg/apiserver
+  test: TestATicketOpensOneSessionOfItsKindAtAnyReplica
+
+- name: security-session-exposure
+  breaks: 'docs/security.md: a session reaches only a resource that its author exposes'
+  file: pkg/workload/exposed/children.go
+  replace: '!exists || !ids.Has(row.ID) ||'
+  with: '!exists || ids.Len() == 0 ||'
+  package: pkg/workload/exposed
+  test: TestAPathChoosesAmongResources

@@ -129,6 +129,9 @@ func (b *bindOutput) createRoles(ctx context.Context, binding *unstructured.Unst
 			role.Rules[i].Resources = append(slices.Clone(rule.Resources), api.Resource+"/scale")
 		}
 		role.Rules = append(role.Rules, logRule(api))
+		if !strings.HasSuffix(role.Name, ":view") {
+			role.Rules = append(role.Rules, accessRules(api)...)
+		}
 		if b.dryRun == "none" {
 			role.OwnerReferences = []metav1.OwnerReference{{
 				APIVersion: binding.GetAPIVersion(), Kind: binding.GetKind(), Name: binding.GetName(), UID: binding.GetUID(),

@@ -34,7 +34,7 @@ func AddTo(root *cobra.Command) {
 		newOrphansCommand(flags), newBindCommand(flags), newValidateCommand(flags), newRenderCommand(), newImportCommand(), newUICommand(flags))
 	root.AddCommand(newRunCommand(flags), newMoveCommand(flags))
 	root.AddCommand(newInstancesCommand(flags))
-	root.AddCommand(newConnectCommand(flags), newLogsCommand(flags))
+	root.AddCommand(newConnectCommand(flags), newLogsCommand(flags), newExecCommand(flags), newPortForwardCommand(flags))
 	root.AddCommand(newInitCommand(), newTestCommand(), newPackageCommand(), newUpgradeCommand(flags))
 	switch strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") {
 	case completionName:

@@ -12,12 +12,9 @@ import (
 	"github.com/spf13/pflag"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
-	"k8s.io/cli-runtime/pkg/resource"
 
-	"go.opendefense.cloud/krop/internal/client/graph"
 	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/message/quote"
 )
@@ -30,9 +27,10 @@ func newLogsCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 		Long: `Print the last lines that the containers of an instance have logged, if its provider exposes them. With several
 containers, each line begins with its Pod and container. Pods that are not ready come first.
 
-You need the right to get the instance and its subresource log. Logs cannot be followed.`,
+You need the right to get the instance and its subresource log. --follow ends with the containers that ran at its start.`,
 		Example: `  krop logs cache/shop
   krop logs cache/shop --previous --tail=20
+  krop logs cache/shop --follow
   krop logs cache/shop --resource=server -c valkey --since=10m`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(command *cobra.Command, args []string) error {
@@ -40,21 +38,22 @@ You need the right to get the instance and its subresource log. Logs cannot be f
 			if err != nil {
 				return err
 			}
-			found, single, err := find(kubectl, args)
+			instance, err := findExposing(kubectl, args)
 			if err != nil {
 				return err
 			}
-			if !single || len(found) != 1 {
-				return errors.New("name one instance, as TYPE/NAME")
+			if options.Follow {
+				return followLog(command, instance, options)
 			}
-			return printLog(command.Context(), command.OutOrStdout(), found[0], options)
+			return printLog(command.Context(), command.OutOrStdout(), instance, options)
 		},
 		ValidArgsFunction: completeInstances(kubectl),
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	own.Int64Var(&flags.TailLines, "tail", wire.DefaultLogLines, fmt.Sprintf("Number of lines of each container; -1 for the maximum, %d.", wire.MaxLogLines))
 	own.StringVarP(&flags.Container, "container", "c", "", "Only containers of this name; all if empty, including init containers.")
-	own.StringVar(&flags.Resource, "resource", "", "Only the Pods of the resource with this id, as krop tree shows it.")
+	own.StringVar(&flags.Resource, "resource", "", "Only the Pods of the resource with this id, as krop tree shows it; ID/ID for one in a nested instance.")
+	own.BoolVarP(&flags.Follow, "follow", "f", false, "Go on printing new lines.")
 	own.BoolVarP(&flags.Previous, "previous", "p", false, "Print what containers logged before their last restart.")
 	own.DurationVar(&flags.since, "since", 0, "Only lines that are newer than this, such as 30s or 2h.")
 	own.BoolVar(&flags.Timestamps, "timestamps", false, "Print the time of each line.")
@@ -82,31 +81,55 @@ func (f logFlags) options() (wire.LogOptions, error) {
 	return options, nil
 }
 
-func printLog(ctx context.Context, out io.Writer, of *resource.Info, options wire.LogOptions) error {
-	object, api := of.Object.(*unstructured.Unstructured), of.Mapping.Resource
-	if !graph.IsInstance(object) {
-		return fmt.Errorf("%s is not an instance of a blueprint", kindAndName(object))
-	}
-	request := of.Client.Get().NamespaceIfScoped(of.Namespace, of.Namespaced()).Resource(api.Resource).Name(of.Name).SubResource(wire.LogSubresource)
-	for name, values := range options.Query() {
-		request.Param(name, values[0])
-	}
-	body, err := request.Stream(ctx)
-	switch {
-	case apierrors.IsForbidden(err):
-		return fmt.Errorf("you may not read the logs of %s: you need the right to get %s/%s in its workspace", kindAndName(object), api.Resource, wire.LogSubresource)
-	case apierrors.IsNotFound(err):
-		return fmt.Errorf("this server has no logs of %s: only its workspace serves them, and only with a recent krop", kindAndName(object))
-	case err != nil:
-		return err
+func printLog(ctx context.Context, out io.Writer, of exposing, options wire.LogOptions) error {
+	body, err := of.request(of.Client.Get(), wire.LogSubresource, options.Query()).Stream(ctx)
+	if err != nil {
+		return explainLogError(of, err)
 	}
 	defer body.Close()
 	text, err := io.ReadAll(io.LimitReader(body, wire.MaxLogBytes))
 	if err != nil {
 		return fmt.Errorf("reading the log: %w", err)
 	}
-	_, err = io.WriteString(out, quote.Printable(string(text), '\n', '\t')) // also into a pipe, which mostly ends at a terminal
+	_, err = printableLines{out}.Write(text)
 	return err
+}
+
+func followLog(command *cobra.Command, of exposing, options wire.LogOptions) error {
+	ctx := command.Context()
+	conn, err := of.dial(ctx, wire.LogSubresource, options.Query(), nil)
+	if err != nil {
+		return explainLogError(of, err)
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, conn.Abort)()
+	err = conn.Output(printableLines{command.OutOrStdout()}, printableLines{command.ErrOrStderr()})
+	if ctx.Err() != nil { // an interrupt is the usual end
+		return nil
+	}
+	return err
+}
+
+func explainLogError(of exposing, err error) error {
+	switch {
+	case apierrors.IsForbidden(err):
+		return fmt.Errorf("you may not read the logs of %s: you need the right to get %s/%s in its workspace", of, of.Mapping.Resource.Resource, wire.LogSubresource)
+	case apierrors.IsNotFound(err):
+		return fmt.Errorf("this server has no logs of %s: only its workspace serves them, and only with a recent krop", of)
+	default:
+		return err
+	}
+}
+
+// printableLines also spells out control characters for a pipe, which mostly ends at a terminal. Each write has whole lines.
+type printableLines struct{ out io.Writer }
+
+// Write implements io.Writer.
+func (p printableLines) Write(lines []byte) (int, error) {
+	if _, err := io.WriteString(p.out, quote.Printable(string(lines), '\n', '\t')); err != nil {
+		return 0, err
+	}
+	return len(lines), nil
 }
 
 // logRule is in the roles view, edit and admin of an API, as pods/log is in those of Kubernetes.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -34,6 +33,7 @@ type runOptions struct {
 	kubectl  *genericclioptions.ConfigFlags
 	dryRun   bool
 	instance string
+	resource string
 	wait     bool
 	timeout  time.Duration
 }
@@ -41,14 +41,19 @@ type runOptions struct {
 func newRunCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	options := runOptions{kubectl: kubectl}
 	command := &cobra.Command{
-		Use:   "run operation/NAME",
-		Short: "Start a run of an operation, and wait until it ends",
-		Long: `Start a run of an operation now, even if it is suspended. Show its progress, what its functions say, and what it writes.
-The run goes on if you stop waiting.
+		Use:   "run TYPE/NAME",
+		Short: "Start a job of an instance, or a run of an operation",
+		Long: `For an instance, start a CronJob now, or repeat a Job that has failed, if its provider exposes that. You need the right to
+create the instance's subresource run. The command does not wait for the Job: its exit code is 0 if krop has accepted the request.
 
-The exit code is 0 if the run has succeeded, and 1 if it has failed, or was skipped or cancelled. It is 2 if the run could not
-be started, or its result is unknown.`,
-		Example: `  krop run operation/nightly-backup
+For operation/NAME, start a run now, even if the operation is suspended. Show its progress, what its functions say, and what it
+writes. The run goes on if you stop waiting. The exit code is 0 if the run has succeeded, and 1 if it has failed, or was skipped or
+cancelled.
+
+The exit code is 2 if nothing could be started, or the result is unknown.`,
+		Example: `  krop run application/shop --resource=report
+
+  krop run operation/nightly-backup
 
   # Call the functions and check their writes, but make none
   krop run operation/nightly-backup --dry-run
@@ -57,7 +62,7 @@ be started, or its result is unknown.`,
   krop run operation/nightly-backup --instance=default/orders`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(command *cobra.Command, args []string) error {
-			err := options.run(command.Context(), command.OutOrStdout(), args)
+			err := options.start(command, args)
 			if exit := (*Exit)(nil); err == nil || errors.As(err, &exit) {
 				return err
 			}
@@ -73,10 +78,37 @@ be started, or its result is unknown.`,
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	own.BoolVar(&options.dryRun, "dry-run", false, "Call the functions and dry-run their writes, but make none.")
 	own.StringVar(&options.instance, "instance", "", "Run for one instance: NAME, NAMESPACE/NAME or WORKSPACE/NAMESPACE/NAME, with the path or the id of the workspace.")
+	own.StringVar(&options.resource, "resource", "", "For an instance: the id of the CronJob or Job, if several are exposed; ID/ID for one in a nested instance.")
 	own.BoolVar(&options.wait, "wait", true, "Wait until the run ends.")
 	own.DurationVar(&options.timeout, "timeout", 0, "How long to wait. 0 waits until the run ends.")
 	describe(command, own, kubectl)
 	return command
+}
+
+func (o runOptions) start(command *cobra.Command, args []string) error {
+	if namesOperation(args) {
+		if o.resource != "" {
+			return errors.New("--resource is only for an instance")
+		}
+		return o.run(command.Context(), command.OutOrStdout(), args)
+	}
+	for _, flag := range []string{"dry-run", "instance", "wait", "timeout"} {
+		if command.Flags().Changed(flag) {
+			return fmt.Errorf("--%s is only for an operation", flag)
+		}
+	}
+	instance, err := findExposing(o.kubectl, args)
+	if err != nil {
+		return err
+	}
+	return startJobs(command.Context(), command.OutOrStdout(), instance, o.resource)
+}
+
+// namesOperation is also true for a name without a type.
+func namesOperation(args []string) bool {
+	kind, _, hasKind := strings.Cut(strings.ToLower(strings.Join(args, "/")), "/")
+	kind, _, _ = strings.Cut(kind, ".")
+	return !hasKind || kind == "operation" || kind == operationResource.Resource
 }
 
 func (o runOptions) run(ctx context.Context, out io.Writer, args []string) error {
@@ -110,9 +142,8 @@ func (o runOptions) run(ctx context.Context, out io.Writer, args []string) error
 // operationNameIn reads operation/NAME, operation NAME, or only the name.
 func operationNameIn(args []string) (string, error) {
 	words := strings.Split(strings.Join(args, "/"), "/")
-	kind, _, _ := strings.Cut(strings.ToLower(words[0]), ".")
 	name := words[len(words)-1]
-	if name == "" || len(words) > 2 || len(words) == 2 && !slices.Contains([]string{"operation", operationResource.Resource}, kind) {
+	if name == "" || len(words) > 2 || !namesOperation(args) {
 		return "", fmt.Errorf("%q is no operation: write operation/NAME", strings.Join(args, " "))
 	}
 	return name, nil

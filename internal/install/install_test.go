@@ -80,11 +80,13 @@ func TestAWrongAddressNamesItsFlag(t *testing.T) {
 func TestManifestsFollowTheSettings(t *testing.T) {
 	const user = `name: "a\nb: c"`
 	for set, parts := range map[string][]string{
-		"host":      {user, "name: krop-kinds", "name: krop-child-kinds", "# The kinds that", "# Source: manifests/host/20-child-kinds.yaml"},
-		"workloads": {user, "deployments"},
-		"provider":  {user, `path: "root:other"`, "kind: Partition", `resourceNames: ["a\nb: c"]`},
-		"root":      {user, `name: "krop-shard-reader:root:other"`},
-		"argocd":    {"Healthy"},
+		"host":        {user, "name: krop-kinds", "name: krop-child-kinds", "# The kinds that", "# Source: manifests/host/20-child-kinds.yaml"},
+		"workloads":   {user, "deployments"},
+		"exec":        {user, "[pods/exec]"},
+		"portforward": {user, "[pods/portforward]"},
+		"provider":    {user, `path: "root:other"`, "kind: Partition", `resourceNames: ["a\nb: c"]`},
+		"root":        {user, `name: "krop-shard-reader:root:other"`},
+		"argocd":      {"Healthy"},
 	} {
 		content, err := Manifests(set, Settings{User: "a\nb: c", Home: "root:other"})
 		must(t, err)
@@ -96,6 +98,11 @@ func TestManifestsFollowTheSettings(t *testing.T) {
 		}
 		if strings.Contains(text, "name: krop\n") || set != "workloads" && strings.Contains(text, "deployments") {
 			t.Errorf("%s grants too much:\n%s", set, text)
+		}
+		for _, session := range []string{"exec", "portforward"} {
+			if set != session && strings.Contains(text, "pods/"+session) {
+				t.Errorf("%s grants pods/%s", set, session)
+			}
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 
 	"go.yaml.in/yaml/v3"
 
@@ -34,8 +35,9 @@ func Manifests(set string, settings Settings) ([]byte, error) {
 	if settings.User == "" || settings.Home == "" {
 		return nil, errors.New("--krop-user and --workspace must not be empty")
 	}
-	if set != "host" && set != "workloads" && (settings.ServiceAccount != "" || len(settings.Namespaces) > 0) {
-		return nil, errors.New("--service-account and --namespaces are only for host and workloads")
+	isForHost := slices.Contains([]string{"host", "workloads", "portforward", "exec"}, set)
+	if !isForHost && (settings.ServiceAccount != "" || len(settings.Namespaces) > 0) {
+		return nil, errors.New("--service-account and --namespaces are only for host, workloads, portforward and exec")
 	}
 	if settings.Patch && set != "argocd" {
 		return nil, errors.New("--patch is only for argocd")
@@ -46,8 +48,8 @@ func Manifests(set string, settings Settings) ([]byte, error) {
 	switch set {
 	case "host":
 		return settings.renderForHost(filesIn("host"), true)
-	case "workloads":
-		return settings.renderForHost(filesIn("host/workloads"), false)
+	case "workloads", "portforward", "exec":
+		return settings.renderForHost(filesIn("host/"+set), false)
 	case "root":
 		return settings.render([]string{manifests.ShardRights})
 	case "provider":
@@ -58,7 +60,7 @@ func Manifests(set string, settings Settings) ([]byte, error) {
 		}
 		return manifests.Applied.ReadFile(healthCheck)
 	default:
-		return nil, fmt.Errorf("there are no manifests %q: use host, workloads, provider, root or argocd", set)
+		return nil, fmt.Errorf("there are no manifests %q: use host, workloads, portforward, exec, provider, root or argocd", set)
 	}
 }
 

@@ -37,6 +37,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/gc"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/kcp/addresses"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/footprint"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
@@ -49,7 +50,10 @@ import (
 	"go.opendefense.cloud/krop/pkg/storage/leases"
 	"go.opendefense.cloud/krop/pkg/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/transport/dialer"
+	"go.opendefense.cloud/krop/pkg/workload/exposed"
+	"go.opendefense.cloud/krop/pkg/workload/jobs"
 	"go.opendefense.cloud/krop/pkg/workload/podlog"
+	"go.opendefense.cloud/krop/pkg/workload/session"
 )
 
 // krop is the parts of a server that exist before kcp answers. No field changes after assemble.
@@ -180,8 +184,8 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	builder := &instance.Builder{
 		NewStore: instanceStores(storage, memory, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
 		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, NamespaceUID: namespaces.UID,
-		Quotas: instance.NewPlaneQuotas(planes, bindings),
-		Logs:   podlog.NewReader(planes), Bindings: bindings,
+		Quotas:  instance.NewPlaneQuotas(planes, bindings),
+		Exposed: exposedBy(catalog, planes, recorder), Bindings: bindings,
 		Uses: users.Users, Orphans: orphans.Unlisted, Owners: collector, Reads: instances.WillCompose, Composed: instances.Composed,
 	}
 	return &krop{
@@ -190,6 +194,16 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory, defaults: defaults, followRecords: followRecords,
 		addresses: gate, released: releasedData, paths: paths,
 	}, nil
+}
+
+// exposedBy serves logs, sessions and runs.
+func exposedBy(catalog *registry.Catalog, planes *plane.Set, recorder *events.Recorder) *instance.Exposed {
+	stored := registry.Exposing{Catalog: catalog}
+	finder := exposed.Finder{Store: stored, Planes: planes}
+	return &instance.Exposed{
+		Logs: podlog.NewReader(finder, planes), Sessions: session.NewOpener(finder, planes, recorder),
+		Jobs: &jobs.Starter{Finder: finder, Statuses: stored, Events: recorder},
+	}
 }
 
 func runtimeOf(options *apiserver.Options, to *connections, replicas *leases.Leases, recorder *events.Recorder) *kinds.Runtime {

@@ -357,14 +357,17 @@ spec:
                       type: string
                     expose:
                       description: |-
-                        expose says what consumers may see of the object and its Pods: messages, logs, or both. By default, they only learn why
-                        it is not ready, as a reason from a fixed list.
+                        expose says what consumers may see of the object and its Pods, or do with them: messages, logs, portforward, exec and
+                        run. By default, they only learn why it is not ready, as a reason from a fixed list.
                       items:
                         description: Exposure is something that consumers may see
-                          of a child outside their workspace.
+                          of a child outside their workspace, or do with it.
                         enum:
                         - messages
                         - logs
+                        - portforward
+                        - exec
+                        - run
                         type: string
                       type: array
                       x-kubernetes-list-type: set
@@ -517,6 +520,15 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                       type: object
+                    ports:
+                      description: ports are the TCP ports of the Pods that consumers
+                        may connect to. portforward in expose needs at least one.
+                      items:
+                        format: int32
+                        type: integer
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-type: set
                     previousId:
                       description: previousId is an id that the resource had before
                         it was renamed. With it, the resource keeps its children.

@@ -34,6 +34,18 @@ func (a access) auditAskedFor(ctx context.Context, who *caller) {
 	}
 }
 
+// userName is empty unless it is certain who asks.
+func (a access) userName(ctx context.Context) string {
+	who := callerFrom(ctx)
+	if who.isShard() && !a.kcp.IsKnownToNameUsers() {
+		return ""
+	}
+	if author := who.author(); author != nil {
+		return author.GetName()
+	}
+	return ""
+}
+
 // directAccess says what a user needs who doesn't go through kcp.
 const directAccess = "that takes the right to do so in the workspace, and an APIBinding there that accepts the permission claim " +
 	"{group: authorization.k8s.io, resource: subjectaccessreviews, verbs: [create]}"

@@ -21,7 +21,7 @@ type vouchedKey struct{}
 
 func isVouched(ctx context.Context) bool { return ctx.Value(vouchedKey{}) != nil }
 
-// withAddress checks the secret of a shard's request, and ends a watch when its address is closed. It comes before the limits, so that a
+// withAddress checks the secret of a shard's request, and ends a watch or a stream when its address is closed. It comes before the limits, so that a
 // tenant's slice can't use up another export's share. access answers for an export that is not served.
 func withAddress(handler http.Handler, catalog *registry.Catalog, gate *addresses.Gate) http.Handler {
 	logging := &rate.Sometimes{Interval: time.Minute}
@@ -44,7 +44,7 @@ func withAddress(handler http.Handler, catalog *registry.Catalog, gate *addresse
 			return
 		}
 		ctx = context.WithValue(ctx, vouchedKey{}, true)
-		if info, has := request.RequestInfoFrom(ctx); has && info.Verb == "watch" {
+		if info, has := request.RequestInfoFrom(ctx); has && staysOpen(r, info) {
 			var end context.CancelFunc
 			ctx, end = context.WithCancel(ctx)
 			defer end()

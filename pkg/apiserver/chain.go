@@ -37,10 +37,10 @@ func (s surfaces) dispatch(server http.Handler) http.Handler {
 	})
 }
 
-// longRunning requests have no time limit: watches, and whatever is forwarded, which kcp limits.
+// longRunning requests have no time limit: watches, streams, and whatever is forwarded, which kcp limits.
 func longRunning() request.LongRunningRequestCheck {
 	watches := filters.BasicLongRunningRequestCheck(sets.NewString("watch"), sets.NewString())
 	return func(r *http.Request, info *request.RequestInfo) bool {
-		return routeFrom(r.Context()).surface == surfaceForward || watches(r, info)
+		return routeFrom(r.Context()).surface == surfaceForward || watches(r, info) || isStream(r, info)
 	}
 }

@@ -51,7 +51,7 @@ type Dependencies struct {
 	Policies *policy.Enforcer
 	// Deletions may be nil. Then kcp's garbage collector deletes the objects of any instance that it doesn't find.
 	Deletions deletions
-	// Tickets may be nil. Then no watch is redirected.
+	// Tickets may be nil. Then no watch is redirected, and no session opened.
 	Tickets *tickets.Store
 	// Asked is called when a shard requests objects of an export, which proves that kcp routes the export here. May be nil.
 	Asked func(export v1alpha1.ExportKey)

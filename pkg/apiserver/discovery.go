@@ -16,7 +16,6 @@ import (
 	"k8s.io/kube-openapi/pkg/handler3"
 	"k8s.io/kube-openapi/pkg/spec3"
 
-	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
@@ -102,15 +101,15 @@ func apiResources(served *registry.Served, of *kind.Kind) []metav1.APIResource {
 		Verbs:      verbsOf(served.Storage[gvr.Resource], of.Scope()),
 	}
 	resources := []metav1.APIResource{main}
-	for _, subresource := range []string{statusSubresource, wire.LogSubresource} {
-		if served.Storage[gvr.Resource+"/"+subresource] == nil {
+	for _, subresource := range subresources {
+		if served.Storage[gvr.Resource+"/"+subresource.name] == nil {
 			continue
 		}
 		resources = append(resources, metav1.APIResource{
-			Name:       gvr.Resource + "/" + subresource,
+			Name:       gvr.Resource + "/" + subresource.name,
 			Namespaced: of.Namespaced(),
 			Group:      gvk.Group, Version: gvk.Version, Kind: gvk.Kind,
-			Verbs: metav1.Verbs{"get"},
+			Verbs: subresource.verbs,
 		})
 	}
 	if storage, scope := of.Scale(served.Storage[gvr.Resource]); storage != nil {

@@ -14,6 +14,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/storage/tickets"
 )
 
 // exports serves everything below /services/krop/<export cluster>/<export>/clusters/<cluster>.
@@ -31,6 +32,8 @@ type exports struct {
 	watches *watchCounts
 	// redirects decides which watches leave their shard.
 	redirects redirector
+	// tickets open sessions. If it is nil, there are none.
+	tickets *tickets.Store
 
 	mu        sync.Mutex
 	documents map[v1alpha1.ExportKey]*exportDocuments

@@ -136,7 +136,7 @@ func (f *fairness) limit(handler http.Handler) http.Handler {
 		release = sync.OnceFunc(release)
 		defer release()
 		ctx := seats.Begin(r.Context(), work)
-		if info.Verb == "watch" {
+		if staysOpen(r, info) {
 			watching, end := withEnd(ctx)
 			defer end()
 			ctx = flowcontrol.WithInitializationSignal(watching, watchStarted(func() { release(); releaseSeat() }))
@@ -145,7 +145,8 @@ func (f *fairness) limit(handler http.Handler) http.Handler {
 	})
 }
 
-// watchStarted is called once a watch has sent what there is: from then on it needs no slot, and only the seat of a watch.
+// watchStarted is called once a watch has sent what there is, or a stream is open: from then on it needs no slot, and at most the
+// seat of a watch.
 type watchStarted func()
 
 // Signal implements flowcontrol.InitializationSignal.

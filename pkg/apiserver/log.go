@@ -8,28 +8,35 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 
 	"go.opendefense.cloud/krop/pkg/apis/wire"
+	"go.opendefense.cloud/krop/pkg/registry/instance"
+	"go.opendefense.cloud/krop/pkg/transport/channel"
 )
 
-// logHandler answers with plain text. That is no object, so no audit event has it.
-func logHandler(storage wire.LogStorage, info *request.RequestInfo) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if info.Verb != "get" {
-			writeStatus(w, r, methodNotAllowed("logs can only be read, with get"))
-			return
-		}
-		options, err := wire.ParseLogOptions(r.URL.Query())
-		if err != nil {
-			writeStatus(w, r, apierrors.NewBadRequest(err.Error()))
-			return
-		}
-		text, err := storage.Tail(request.WithNamespace(r.Context(), info.Namespace), info.Name, options)
-		if err != nil {
-			writeStatus(w, r, err)
-			return
-		}
-		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		w.Header().Set("X-Content-Type-Options", "nosniff")
-		w.Header().Set("Cache-Control", "no-store")
-		_, _ = io.WriteString(w, text) // it fails if the client has left
+// serveLog answers with plain text, or follows. Neither is an object, so no audit event has it. To follow needs no ticket: it only reads.
+func (s *exports) serveLog(w http.ResponseWriter, r *http.Request, logs instance.Logs, info *request.RequestInfo) error {
+	if info.Verb != "get" {
+		return methodNotAllowed("logs can only be read, with get")
 	}
+	options, err := wire.ParseLogOptions(r.URL.Query())
+	switch {
+	case err != nil:
+		return apierrors.NewBadRequest(err.Error())
+	case options.Follow && channel.CanAccept(r):
+		stream, err := logs.Follow(r.Context(), keyOf(r, info), options)
+		if err == nil {
+			s.serveStream(w, r, stream)
+		}
+		return err
+	case options.Follow || channel.IsUpgrade(r):
+		return apierrors.NewBadRequest(`the parameter "follow" needs a WebSocket with the protocol ` + channel.Protocol + ", and nothing else does: use krop logs -f")
+	}
+	text, err := logs.Tail(r.Context(), keyOf(r, info), options)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Cache-Control", "no-store")
+	_, _ = io.WriteString(w, text) // it fails if the client has left
+	return nil
 }

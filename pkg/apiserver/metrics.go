@@ -130,7 +130,7 @@ func boundMetrics() {
 			"group":       "," + v1alpha1.GroupVersion.Group,
 			"version":     "," + v1alpha1.GroupVersion.Version,
 			"resource":    strings.Join([]string{"", instancesLabel, blueprintsLabel}, ","),
-			"subresource": "," + statusSubresource + "," + wire.LogSubresource,
+			"subresource": strings.Join([]string{"", statusSubresource, wire.LogSubresource, wire.ExecSubresource, wire.PortForwardSubresource, wire.RunSubresource}, ","),
 		}
 		lists := map[string]string{}
 		for _, metric := range sumsByKind {

@@ -9,7 +9,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/storage/members"
 )
 
-// withStorage sends requests for objects away while this replica can't reach etcd, and ends its watches, which would stay silent.
+// withStorage sends requests for objects away while this replica can't reach etcd, and ends its watches and streams, which would stay silent.
 //
 // A shard keeps its connection when the replica becomes unready. So the answer closes that, and the next one may lead to another replica.
 // It is not done to share the load: the GOAWAY of HTTP/2 fails the writes that kcp's proxy has just sent, and can't send again.
@@ -29,7 +29,7 @@ func withStorage(handler http.Handler, whileReachable func() context.Context) ht
 			writeStatus(w, r, unavailable(members.ErrUnreachable.Error()))
 			return
 		}
-		if info.Verb == "watch" {
+		if staysOpen(r, info) {
 			ctx, end := context.WithCancel(r.Context())
 			defer end()
 			defer context.AfterFunc(reachable, end)()

@@ -13,9 +13,9 @@ import (
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/instance"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
@@ -53,6 +53,10 @@ func (s *exports) serveResource(w http.ResponseWriter, r *http.Request, served *
 		}
 		defer release()
 	}
+	if isStream(r, info) { // its hours would count as the latency of a get
+		handler(w, r)
+		return
+	}
 	labels, isDeprecated := metricLabelsFor(served), served.Kind.In(info.APIVersion).Deprecated() != ""
 	metrics.InstrumentHandlerFunc(strings.ToUpper(info.Verb), labels.group, labels.version, labels.resource, info.Subresource,
 		metrics.CleanScope(info), metrics.APIServerComponent, isDeprecated, "", s.withinBounds(served, handler))(w, r)
@@ -70,8 +74,8 @@ func (s *exports) resourceHandler(ctx context.Context, served *registry.Served, 
 	if deprecated := of.Deprecated(); deprecated != "" {
 		warning.AddWarning(ctx, "", deprecated)
 	}
-	if logs, ok := storage.(wire.LogStorage); ok {
-		return logHandler(logs, info), nil
+	if exposed, ok := storage.(instance.ExposedREST); ok {
+		return s.exposedHandler(exposed, info), nil
 	}
 	scope := *shared
 	scope.Subresource = info.Subresource

@@ -30,6 +30,7 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 		limits:    c.Options.Limits,
 		watches:   newWatchCounts(c.Options.Limits, needs.Seats),
 		redirects: redirector{to: c.Options.WatchRedirect, tickets: needs.Tickets, kcp: needs.Kcp},
+		tickets:   needs.Tickets,
 		documents: map[v1alpha1.ExportKey]*exportDocuments{},
 	}
 	fairness := newFairness(c.Options.Limits, needs.Catalog.Height, needs.Seats)

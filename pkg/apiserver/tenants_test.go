@@ -16,6 +16,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/instance"
 )
 
 // Only kcp can check a token, so such a caller may be anybody.
@@ -48,17 +49,19 @@ func TestTheProvidersWorkspaceDecidesWhoCreatesABlueprintByApply(t *testing.T) {
 }
 
 // namespaceLog has the namespace that it is asked for as its text.
-type namespaceLog struct{}
+type namespaceLog struct{ instance.Logs }
 
-func (namespaceLog) Tail(ctx context.Context, _ string, _ wire.LogOptions) (string, error) {
-	return request.NamespaceValue(ctx), nil
+func (namespaceLog) Tail(_ context.Context, key v1alpha1.InstanceKey, _ wire.LogOptions) (string, error) {
+	return key.Namespace, nil
 }
 
 // A shard has authorized only the verb and the namespace of the request.
 func TestLogsAreOnlyForTheVerbGetInTheRequestsNamespace(t *testing.T) {
 	for verb, isShown := range map[string]bool{"get": true, "create": false, "patch": false} {
 		answer := httptest.NewRecorder()
-		logHandler(namespaceLog{}, &request.RequestInfo{Verb: verb, Namespace: "team"})(answer, httptest.NewRequest(http.MethodGet, "/", nil))
+		storage := instance.ExposedREST{Exposed: &instance.Exposed{Logs: namespaceLog{}}}
+		info := &request.RequestInfo{Verb: verb, Namespace: "team", Subresource: wire.LogSubresource}
+		new(exports).exposedHandler(storage, info)(answer, httptest.NewRequest(http.MethodGet, "/", nil))
 		if (answer.Body.String() == "team") != isShown {
 			t.Errorf("%s: got %d %s", verb, answer.Code, answer.Body)
 		}

@@ -76,9 +76,12 @@ func (a attempt) isBlockedBelow() bool {
 	return (a.child.Observed == nil) == (a.found.object == nil) && !a.isOvertaken()
 }
 
-// needsReplacement says whether a child, or one that is taken back, has to go for a change of its template. What others have changed is
-// no reason: they may do the same to the next child. Neither is a denial that names no field, as by a policy.
+// needsReplacement says whether a child, or one that is taken back, has to go for a change of its template, or to run again. What
+// others have changed is no reason: they may do the same to the next child. Neither is a denial that names no field, as by a policy.
 func (a attempt) needsReplacement(live *unstructured.Unstructured) bool {
+	if live != nil && a.child.Run.Repeats(live) {
+		return true
+	}
 	answer := apierrors.APIStatus(nil)
 	isRefused := errors.As(a.err, &answer) && len(rejection.FieldCauses(answer.Status())) > 0
 	return (a.node.UpdatePolicy == v1alpha1.UpdateRunOnce || a.node.UpdatePolicy == v1alpha1.UpdateReplace && isRefused) &&

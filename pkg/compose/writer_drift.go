@@ -61,6 +61,9 @@ func (w *writer) isUpToDate(a attempt) bool {
 // isOutdated says whether an existing child has to be written, whatever others have done to it.
 func (w *writer) isOutdated(a attempt) bool {
 	live := a.child.Observed
+	if a.child.Run.Repeats(live) {
+		return true
+	}
 	return a.hash() != hashOf(live) || a.node.LacksGenerated(live) || a.losesOwner() || a.ownedExternal(live) != nil || w.scope.request.endsBorrowing(live) ||
 		a.node.WithLeftoverKeys(a.child.Object, live, w.scope.writeOptions().FieldManager) != nil
 }

@@ -1,6 +1,35 @@
 package engine
 
-import "slices"
+import (
+	"slices"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// Access is what consumers may do with the children of a node.
+type Access struct {
+	Exec, Run bool
+	// Ports is empty unless the node exposes portforward.
+	Ports []int32
+}
+
+// Exposes says whether the resource has this word in expose.
+func (n *Node) Exposes(what v1alpha1.Exposure) bool {
+	switch what {
+	case v1alpha1.ExposeMessages:
+		return n.ExposesMessages
+	case v1alpha1.ExposeLogs:
+		return n.ExposesLogs
+	case v1alpha1.ExposePortForward:
+		return len(n.Access.Ports) > 0
+	case v1alpha1.ExposeExec:
+		return n.Access.Exec
+	case v1alpha1.ExposeRun:
+		return n.Access.Run
+	default:
+		return false
+	}
+}
 
 // exposingAtMost returns the program without the messages and logs that the current revision no longer exposes. Otherwise consumers
 // could get them back by pinning a revision.

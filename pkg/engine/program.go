@@ -127,6 +127,8 @@ type Node struct {
 	AlsoReserved []knownkinds.Reserved
 	// ExposesMessages and ExposesLogs say what consumers may see of the children and their Pods.
 	ExposesMessages, ExposesLogs bool
+	// Access says what consumers may do with them. It only counts as far as the newest revision has it too.
+	Access Access
 	// StatusReads are the fields of a status that expressions may read, for a node with the update policy RunOnce.
 	StatusReads []string
 	// Data is what the author says about HoldsData; nil if nothing.

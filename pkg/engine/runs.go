@@ -21,8 +21,10 @@ const maxRunResult = 2048
 type Run struct {
 	// Hash is that of the rendered template, without krop's marks. See repeatSeparator for what may follow.
 	Hash string
-	// Outdated says that the observed child was made from another template.
+	// Outdated says that the observed child was made from another template, or is to be repeated.
 	Outdated bool
+	// repeated is the row's RepeatUID.
+	repeated types.UID
 	// CleanedUp says that the child has finished, and is gone or going, or is not repeated for its new template. Then
 	// Child.Observed only stands in for it.
 	CleanedUp bool
@@ -49,17 +51,18 @@ func (p *planner) planRun(node *NodePlan, child *Child) {
 	if row.RunHash == child.Run.Hash {
 		result = row.RunResult
 	}
+	child.Run.repeated = row.RepeatUID
 	if hash, kept := node.unrepeated(row, live, child.Run.Hash); kept != "" {
 		child.Run.Hash, result = hash, kept
 	} else if live != nil {
-		child.Run.Outdated = child.HasOtherTemplate(live)
+		child.Run.Outdated = child.HasOtherTemplate(live) || child.Run.Repeats(live)
 		if child.Run.Outdated || live.GetDeletionTimestamp() == nil {
 			return
 		}
 		result = cmp.Or(node.resultOf(live, !node.HasReadyWhen), result)
 	}
 	var kept runResult
-	if json.Unmarshal([]byte(result), &kept) != nil {
+	if json.Unmarshal([]byte(result), &kept) != nil || child.Run.repeatsUID(kept.UID) {
 		return
 	}
 	child.Observed, child.Run.CleanedUp = WithData(child.Object).DeepCopy(), true
@@ -132,8 +135,10 @@ func (p *Plan) describeRun(row *v1alpha1.ComposedResource, before v1alpha1.Compo
 		return
 	}
 	row.RunHash, row.RunResult = before.RunHash, before.RunResult
+	row.RepeatUID = before.RepeatUID
 	if live := p.observed[child.Key]; live != nil && live.GetUID() != "" && !child.Run.Outdated {
 		row.RunHash, row.RunResult = child.Run.Hash, node.resultOf(live, node.Ready || child.Ready)
+		row.RepeatUID = ""
 	}
 	if child.Run.CleanedUp {
 		row.UID, row.Creation, row.RunResult = before.UID, before.Creation, cmp.Or(row.RunResult, before.RunResult)

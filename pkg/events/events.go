@@ -40,7 +40,9 @@ const (
 	maxPaused = 4096
 	// maxMessage is how long the message of an event may be.
 	maxMessage = 1024
-	source     = "krop"
+	// maxRequested is how many Requested events an object can have at once. It can have one more each second.
+	maxRequested = 1000
+	source       = "krop"
 )
 
 // seed spreads workspaces over the writers.
@@ -72,6 +74,9 @@ type Event struct {
 	Warning bool
 	Reason  string
 	Message string
+	// Requested says that the event records a user's request. Such events have a generous limit of their own, so that neither they nor
+	// an object's other events crowd each other out.
+	Requested bool
 }
 
 // Recorder records events. Like client-go, it combines similar events and limits their number per object. A nil Recorder records
@@ -81,12 +86,14 @@ type Recorder struct {
 	consumers  Consumers
 	waiting    [writers]chan placed // each has all events of a workspace, in their order
 	correlator *record.EventCorrelator
+	requested  *record.EventCorrelator
 	paused     *cache.LRUExpireCache
 }
 
 type placed struct {
 	Place
-	event *corev1.Event
+	event      *corev1.Event
+	correlator *record.EventCorrelator
 }
 
 // New makes a recorder. It writes nothing before Run.
@@ -94,6 +101,7 @@ func New(workspaces Workspaces, consumers Consumers) *Recorder {
 	r := &Recorder{
 		workspaces: workspaces, consumers: consumers,
 		correlator: record.NewEventCorrelator(clock.RealClock{}), paused: cache.NewLRUExpireCache(maxPaused),
+		requested: record.NewEventCorrelatorWithOptions(record.CorrelatorOptions{BurstSize: maxRequested, QPS: 1, MaxEvents: maxRequested}),
 	}
 	for i := range r.waiting {
 		r.waiting[i] = make(chan placed, maxWaiting)
@@ -113,8 +121,12 @@ func (r *Recorder) Record(at Place, object *unstructured.Unstructured, happened 
 		}
 	}
 	writer := maphash.String(seed, clusterOf(at).String()) % writers
+	correlator := r.correlator
+	if happened.Requested {
+		correlator = r.requested
+	}
 	select {
-	case r.waiting[writer] <- placed{at, newEvent(object, happened, time.Now())}:
+	case r.waiting[writer] <- placed{at, newEvent(object, happened, time.Now()), correlator}:
 	default:
 	}
 }
@@ -170,7 +182,7 @@ func (r *Recorder) write(ctx context.Context, next placed) {
 	if _, paused := r.paused.Get(config.Host); paused {
 		return
 	}
-	result, err := r.correlator.EventCorrelate(next.event)
+	result, err := next.correlator.EventCorrelate(next.event)
 	if err != nil || result.Skip {
 		return
 	}
@@ -180,7 +192,7 @@ func (r *Recorder) write(ctx context.Context, next placed) {
 		klog.FromContext(ctx).V(2).Info("event can't be written", "cluster", clusterOf(next.Place), "target", next.Target, "err", err)
 		return
 	}
-	r.correlator.UpdateState(written)
+	next.correlator.UpdateState(written)
 }
 
 func clusterOf(at Place) logicalcluster.Name {

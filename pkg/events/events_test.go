@@ -78,3 +78,22 @@ func TestSameEventsAreCountedWhereTheClaimIsAccepted(t *testing.T) {
 		t.Errorf("%v: events %+v, want one that has happened %d times", err, found, times)
 	}
 }
+
+func TestEachRequestIsCounted(t *testing.T) {
+	client, err := kubernetes.NewForConfig(server.Admin)
+	if err != nil {
+		t.Fatal(err)
+	}
+	recorder := events.New(workspaces{}, refusing(""))
+	go recorder.Run(t.Context())
+	about := object("requested")
+	about.SetName("two")
+	const times = 30 // client-go drops all after 25
+	for range times {
+		recorder.Record(events.Place{Target: v1alpha1.TargetConsumer, Consumer: "accepts"}, about, events.Event{Reason: "SessionOpened", Requested: true})
+	}
+	poll.Within(time.Minute).Holds(t, "the event has counted all", func() bool {
+		list, err := client.CoreV1().Events("default").List(t.Context(), metav1.ListOptions{FieldSelector: "involvedObject.name=two"})
+		return err == nil && len(list.Items) == 1 && list.Items[0].Count == times
+	})
+}

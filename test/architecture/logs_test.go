@@ -21,6 +21,7 @@ var logKeys = map[string]bool{
 	"address":   true, // that a tenant has chosen
 	"budget":    true, // the bytes that a workspace may store
 	"bytes":     true, // that a workspace stores
+	"exposure":  true, // that a user has used
 	"fields":    true, // of a child
 	"function":  true, // of a provider
 	"host":      true, // of a provider
@@ -37,6 +38,7 @@ var logKeys = map[string]bool{
 	"shard":     true, // of kcp
 	"size":      true, // of a volume
 	"stack":     true,
+	"user":      true, // who has opened a session
 }
 
 // logged are calls that log, and how many arguments they have before the keys.

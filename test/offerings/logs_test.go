@@ -18,6 +18,7 @@ import (
 var containerLogs = map[string]string{
 	"consumer":  "started\nsold apples\n",
 	"consumer2": "started\nsold pears\n",
+	"store":     "accepting connections\n",
 	"setup":     "\x1b[32mdone\x1b[0m\x1b[2J\n",
 }
 
@@ -172,7 +173,7 @@ func TestConsumersReadTheLogsOfTheirOwnPods(t *testing.T) {
 	})
 	step("subresource", func(s shops) {
 		s.prints(first, "done\\x1b[2J\n", s.raw("get", s.path()+"/log?container=setup")...)
-		s.fails(first, `"follow" is not supported`, s.raw("get", s.path()+"/log?follow=true")...)
+		s.fails(first, `"follow" needs a WebSocket`, s.raw("get", s.path()+"/log?follow=true")...)
 		s.fails(first, "NotFound", s.raw("get", s.path()+"-absent/log")...)
 		s.fails(first, "MethodNotAllowed", s.raw("delete", s.path()+"/log")...)
 		s.fails(second, "Forbidden", s.raw("get", s.path()+"/log")...)
@@ -220,7 +221,7 @@ func TestConsumersReadTheLogsOfTheirOwnPods(t *testing.T) {
 	}
 }
 
-func TestLogsOnAHostNeedTheRightsOfItsKubeconfig(t *testing.T) {
+func TestLogsAndSessionsOnAHostNeedTheRightsOfItsKubeconfig(t *testing.T) {
 	t.Parallel()
 	s := shops{newScene(t, "hostlogs")}
 	grant := func(role string) {
@@ -244,10 +245,15 @@ kind: Host
 metadata: {name: hostlogs}
 spec: {kubeconfigSecretRef: {namespace: default, name: hostlogs}}`))
 	s.kubectl(testbed.Provider, "wait", "--for=condition=Ready", "host/"+s.name)
-	s.apply("defaultTarget:", "hosts: {names: [hostlogs], namespaces: Isolated}\n  defaultTarget:", "namespace: default, ", "")
+	s.apply("defaultTarget:", "hosts: {names: [hostlogs], namespaces: Isolated}\n  defaultTarget:", "namespace: default, ", "", "expose: [logs]", "expose: [logs, exec]")
 	s.open(testbed.Consumer)
 
 	s.fails(testbed.Consumer, "krop may not read Pods or their logs on the host: ask the provider to grant that\n", s.logs()...)
 	grant("krop-workload-kinds")
 	s.prints(testbed.Consumer, containerLogs["consumer"], s.logs("-c", "consumer")...)
+
+	echo := []string{"krop", "exec", "-n", s.name, s.instance(), "--", "echo", "hello"}
+	s.fails(testbed.Consumer, "krop needs the rights get and create on pods/exec on the host", echo...)
+	grant("krop-pod-exec")
+	s.prints(testbed.Consumer, "hello\n", echo...)
 }

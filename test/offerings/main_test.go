@@ -20,7 +20,7 @@ var (
 
 func TestMain(m *testing.M) {
 	os.Exit(fixture.Suite{
-		Options: testbed.Options{Workloads: true, Operators: true, ContainerLogs: containerLogs, KropFlags: []string{"--resync=1h"}},
+		Options: testbed.Options{Workloads: true, Operators: true, Sessions: true, ContainerLogs: containerLogs, KropFlags: []string{"--resync=1h"}},
 		Settles: true,
 	}.Run(m, &bed))
 }

@@ -49,6 +49,9 @@ type Options struct {
 	Workloads bool
 	// ContainerLogs are the lines that containers of these names have logged, with Workloads. Others say that they are simulated.
 	ContainerLogs map[string]string
+	// Sessions lets the nodes of Workloads serve exec and portforward. Commands run on this machine, for anybody who can reach its loopback
+	// address, so the playground leaves this off.
+	Sessions bool
 	// Operators adds to Workloads what examples/certificate and examples/postgres need. cert-manager's controllers are real. Of
 	// CloudNativePG only the CRDs are: the test bed plays a Cluster's status, Secret and claims.
 	Operators bool

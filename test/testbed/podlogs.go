@@ -30,20 +30,27 @@ func (b *Bed) writePodLogs() error {
 	err := writeContainerLog(previous, previousLog)
 	config := "apiVersion: kwok.x-k8s.io/v1alpha1\nkind: ClusterLogs\nmetadata: {name: all}\nspec:\n  logs:\n"
 	for container, text := range logs {
-		file := b.layout.config("container-" + container + ".log")
+		file := b.containerLog(container)
 		err = errors.Join(err, writeContainerLog(file, text))
 		config += fmt.Sprintf("  - {containers: [%s], logsFile: %q, previousLogsFile: %q}\n", container, file, previous)
 	}
-	return errors.Join(err, os.WriteFile(b.layout.config(kwokLogs), []byte(config), 0o600))
+	return errors.Join(err, os.WriteFile(b.layout.config(kwokLogs), []byte(config+b.sessionsConfig()), 0o600))
 }
 
-// writeContainerLog uses the format of container runtimes.
+func (b *Bed) containerLog(container string) string {
+	return b.layout.config("container-" + container + ".log")
+}
+
 func writeContainerLog(file, text string) error {
-	var log []byte
+	return os.WriteFile(file, asContainerLog(text), 0o600)
+}
+
+// asContainerLog uses the format of container runtimes.
+func asContainerLog(text string) (log []byte) {
 	for line := range strings.Lines(text) {
 		log = fmt.Appendf(log, "%s stdout F %s", time.Now().UTC().Format(time.RFC3339Nano), line)
 	}
-	return os.WriteFile(file, log, 0o600)
+	return log
 }
 
 // addressNodes makes kwok the kubelet of all nodes. They have no address but the loopback one, so the kube-apiserver dials no other.

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -18,15 +17,9 @@ const (
 	MaxLogLines = 5000
 )
 
-// LogStorage serves the subresource of one kind.
-type LogStorage interface {
-	// Tail returns Printable text of at most MaxLogBytes. ctx has the workspace and the namespace, and takes warnings.
-	Tail(ctx context.Context, name string, options LogOptions) (string, error)
-}
-
 // LogOptions say which lines are wanted. Apart from Resource, they are those of a Pod's log.
 type LogOptions struct {
-	// Resource is an id in the blueprint. Empty means all that expose logs.
+	// Resource is an id in the blueprint, or a path of ids into nested instances. Empty means all that expose logs.
 	Resource string
 	// Container is empty for all containers.
 	Container string
@@ -36,6 +29,8 @@ type LogOptions struct {
 	SinceSeconds int64
 	Previous     bool
 	Timestamps   bool
+	// Follow needs a WebSocket.
+	Follow bool
 }
 
 // Query is the inverse of ParseLogOptions.
@@ -52,10 +47,11 @@ func (o LogOptions) Query() url.Values {
 	set("sinceSeconds", strconv.FormatInt(o.SinceSeconds, 10), o.SinceSeconds != 0)
 	set("previous", "true", o.Previous)
 	set("timestamps", "true", o.Timestamps)
+	set("follow", "true", o.Follow)
 	return query
 }
 
-// ParseLogOptions reads a query. It rejects parameters that it would have to ignore, such as follow.
+// ParseLogOptions reads a query. It rejects parameters that it would have to ignore, such as limitBytes.
 func ParseLogOptions(query url.Values) (LogOptions, error) {
 	options := LogOptions{TailLines: DefaultLogLines}
 	for name := range query {
@@ -80,9 +76,11 @@ func (o *LogOptions) set(name, value string) (err error) {
 		o.Previous, err = parseBool(value)
 	case "timestamps":
 		o.Timestamps, err = parseBool(value)
+	case "follow":
+		o.Follow, err = parseBool(value)
 	case "timeout", "pretty": // clients add them to any request
 	default:
-		err = errors.New("is not supported: use resource, container, tailLines, sinceSeconds, previous or timestamps")
+		err = errors.New("is not supported: use resource, container, tailLines, sinceSeconds, previous, timestamps or follow")
 	}
 	return err
 }

@@ -311,6 +311,7 @@ func (r *resource) node() engine.Node {
 	}
 	out.Managed, out.Shared = r.isManaged(), r.Shared
 	out.ExposesMessages, out.ExposesLogs = slices.Contains(r.Expose, v1alpha1.ExposeMessages), slices.Contains(r.Expose, v1alpha1.ExposeLogs)
+	out.Access = r.access()
 	out.Isolated, out.Namespace = r.isolated, r.literalMetadata("namespace")
 	if r.isolated && r.isNamespace() && !out.External {
 		shareNamespace(&out)

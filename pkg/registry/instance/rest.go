@@ -16,14 +16,12 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 	"go.opendefense.cloud/krop/pkg/storage/fence"
-	"go.opendefense.cloud/krop/pkg/workload/podlog"
 )
 
 var _ rest.StandardStorage = &REST{}
@@ -80,8 +78,8 @@ type Builder struct {
 	Bindings Bindings
 	// Owners follows owner references. May be nil.
 	Owners Owners
-	// Logs reads those of Pods. May be nil: then instances have no subresource log.
-	Logs *podlog.Reader
+	// Exposed may be nil: then instances have none of the subresources that lead to their Pods.
+	Exposed *Exposed
 	// Fences make limits, quotas and exact names hold across replicas; nil if there can be no other replica.
 	Fences *fence.Fences
 	// Reads tells the controller that a request is about to write an instance's children, and which other objects it is about to
@@ -123,8 +121,10 @@ func (b *Builder) Build(ctx context.Context, programs *registry.Programs, presen
 func (r *REST) served() *registry.Served {
 	program, resource := r.programs.Current(), r.kind.GVR().Resource
 	storage := map[string]rest.Storage{resource: r, resource + "/status": registry.NewStatusREST(r)}
-	if r.config.Logs != nil {
-		storage[resource+"/"+wire.LogSubresource] = logREST{r}
+	if r.config.Exposed != nil {
+		for _, subresource := range exposedSubresources {
+			storage[resource+"/"+subresource] = ExposedREST{Exposed: r.config.Exposed, Main: r}
+		}
 	}
 	return &registry.Served{
 		Export: program.Export, Kind: r.kind, Program: program, Programs: r.programs, Records: r.records, Gate: r.gate,

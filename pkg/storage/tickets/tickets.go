@@ -161,7 +161,7 @@ func (s *Store) giveUp(ctx context.Context, lease clientv3.LeaseID, err error) {
 // beginBatch needs the mutex.
 func (s *Store) beginBatch(ctx context.Context, lease clientv3.LeaseID, err error) {
 	if err != nil && s.batch.err == nil {
-		klog.FromContext(ctx).Info("watches are not redirected for now", "err", err)
+		klog.FromContext(ctx).Info("no tickets are issued for now: watches are not redirected, and no session opens", "err", err)
 	}
 	s.batch = batch{lease: lease, err: err, until: s.clock.Now().Add(batchPeriod)}
 }

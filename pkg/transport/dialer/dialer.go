@@ -19,6 +19,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/pkg/message/quote"
+	"go.opendefense.cloud/krop/pkg/transport/channel"
 )
 
 // connectTimeout ends attempts that net/http continues after their request has ended.
@@ -101,7 +102,7 @@ func (c candidates) dial(ctx context.Context, address string) (net.Conn, error) 
 }
 
 // RESTConfig is for clients that speak only HTTPS, use no proxy and have no credentials. Reading more than maxAnswer bytes of a
-// decompressed answer fails. The caller adds host and authorities.
+// decompressed answer fails, unless that is a WebSocket. The caller adds host and authorities.
 func (d Dialer) RESTConfig(maxAnswer int64) *rest.Config {
 	return &rest.Config{
 		UserAgent:      "krop",
@@ -126,7 +127,7 @@ func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 		return nil, fmt.Errorf("it is not HTTPS: %w", ErrNotAllowed)
 	}
 	response, err := t.next.RoundTrip(request)
-	if err == nil {
+	if err == nil && !channel.IsUpgraded(request, response) {
 		response.Body = http.MaxBytesReader(nil, response.Body, t.maxAnswer)
 	}
 	return response, err

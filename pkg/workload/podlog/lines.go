@@ -7,12 +7,11 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/message/quote"
-	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 const (
@@ -23,7 +22,8 @@ const (
 )
 
 // readAll gives each container an equal share of the bytes that are left. It fails only if it can read none.
-func (t *tail) readAll(ctx context.Context, containers []container) (string, error) {
+func (t *tail) readAll(ctx context.Context) (string, error) {
+	containers := t.containers
 	var all strings.Builder
 	var warnings []string
 	var failures []error
@@ -33,11 +33,7 @@ func (t *tail) readAll(ctx context.Context, containers []container) (string, err
 			failures, warnings = append(failures, err), append(warnings, fmt.Sprintf("%s: %v", from, err))
 			continue
 		}
-		prefix := ""
-		if len(containers) > 1 {
-			prefix = "[" + from.String() + "] "
-		}
-		text, isCut := lastLines(text, prefix, int(t.TailLines), (wire.MaxLogBytes-all.Len())/(len(containers)-i))
+		text, isCut := lastLines(text, t.prefixOf(from), int(t.TailLines), (wire.MaxLogBytes-all.Len())/(len(containers)-i))
 		if isCut {
 			warnings = append(warnings, fmt.Sprintf("%s: only the last %d bytes are shown", from, len(text)))
 		}
@@ -55,21 +51,15 @@ func (t *tail) readAll(ctx context.Context, containers []container) (string, err
 func (t *tail) read(ctx context.Context, from container) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, containerTimeout)
 	defer cancel()
-	options := t.LogOptions
-	options.Resource, options.Container = "", from.name
-	pod := plane.Object{GVR: corev1.SchemeGroupVersion.WithResource("pods"), Namespace: from.pod.Namespace, Name: from.pod.Name}
-	text, err := t.host.Log(ctx, pod, options.Query(), maxReadBytes+1)
-	if err != nil {
-		return "", forConsumer(err)
+	text, err := from.pod.Host.Log(ctx, from.pod.Address(), t.queryFor(from), maxReadBytes+1)
+	if err == nil {
+		err = from.pod.Confirm(ctx)
 	}
-	// A log is asked for by name, which another tenant's Pod may have taken meanwhile.
-	switch live, err := t.host.Get(ctx, pod); {
-	case err != nil:
-		return "", forConsumer(err)
-	case live.GetUID() != from.pod.UID:
-		return "", errGone
-	case len(text) > maxReadBytes:
-		return "", badRequest(fmt.Sprintf("these lines have more than %d MiB: ask for fewer, with --tail", maxReadBytes>>20))
+	if err != nil {
+		return "", t.found.HostError(err)
+	}
+	if len(text) > maxReadBytes {
+		return "", apierrors.NewBadRequest(fmt.Sprintf("these lines have more than %d MiB: ask for fewer, with --tail", maxReadBytes>>20))
 	}
 	return string(text), nil
 }

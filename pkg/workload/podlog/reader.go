@@ -1,22 +1,18 @@
-// Package podlog reads the last lines of an instance's Pods for its consumer. It neither stores nor logs them, and passes on no
+// Package podlog reads and follows the logs of an instance's Pods for its consumer. It neither stores nor logs them, and passes on no
 // error of the host.
 package podlog
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/workload/exposed"
 )
 
 const (
@@ -33,101 +29,64 @@ const (
 
 // Reader reads logs. Safe for concurrent use.
 type Reader struct {
-	planes plane.Planes
-	slots  *budget.FairSemaphore
+	finder   exposed.Finder
+	streams  plane.PodStreams
+	slots    *budget.FairSemaphore
+	followed *budget.FairSemaphore
 }
 
-// NewReader returns a reader of the hosts among the planes.
-func NewReader(planes plane.Planes) *Reader {
-	return &Reader{planes: planes, slots: budget.NewFairSemaphore(maxRequests, maxRequestsPerConsumer, maxWaiting)}
-}
-
-// Request asks for the logs of one instance.
-type Request struct {
-	wire.LogOptions
-	Key v1alpha1.InstanceKey
-	// Instance is as it is stored. Only its UID and its inventory are read, which no user can write.
-	Instance *unstructured.Unstructured
-	// Program is the instance's revision, and Newest the blueprint's. Both must expose a resource, since consumers can pin revisions.
-	Program, Newest *engine.Program
+// NewReader returns a reader of the logs that the finder finds.
+func NewReader(finder exposed.Finder, streams plane.PodStreams) *Reader {
+	return &Reader{
+		finder: finder, streams: streams,
+		slots:    budget.NewFairSemaphore(maxRequests, maxRequestsPerConsumer, maxWaiting),
+		followed: budget.NewFairSemaphore(maxFollowed, maxFollowedPerConsumer, 0),
+	}
 }
 
 // tail is one request under way.
 type tail struct {
-	Request
-	inventory v1alpha1.Composition
-	host      plane.Plane
+	wire.LogOptions
+	found      *exposed.Found
+	containers []container
 }
 
 // Tail returns printable text of at most wire.MaxLogBytes. Warnings in ctx say what is left out. Errors are for the consumer.
-func (r *Reader) Tail(ctx context.Context, request Request) (string, error) {
-	inventory, err := engine.CompositionOf(request.Instance)
-	if err != nil {
-		return "", apierrors.NewInternalError(err)
-	}
-	t := &tail{Request: request, inventory: inventory}
-	children, err := t.exposedChildren(ctx)
+func (r *Reader) Tail(ctx context.Context, key v1alpha1.InstanceKey, options wire.LogOptions) (string, error) {
+	ctx, end, err := r.begin(ctx, key)
 	if err != nil {
 		return "", err
 	}
-	release, err := r.acquire(ctx, request.Key)
+	defer end()
+	t, err := r.find(ctx, key, options)
 	if err != nil {
 		return "", err
 	}
-	defer release()
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	return t.readAll(ctx)
+}
+
+// begin waits for a slot, and returns the context for the request's calls.
+func (r *Reader) begin(ctx context.Context, key v1alpha1.InstanceKey) (_ context.Context, end func(), _ error) {
+	waiting, cancel := context.WithTimeout(ctx, slotPatience)
 	defer cancel()
-	if t.host, err = r.hostOf(ctx, request.Key, inventory.Host); err != nil {
-		return "", forConsumer(err)
-	}
-	pods, err := t.podsOf(ctx, children)
+	release, err := r.slots.Acquire(waiting, key.Cluster.String())
 	if err != nil {
-		return "", err
+		return nil, nil, apierrors.NewTooManyRequests("too many logs are being read: try again later", 1)
 	}
-	containers, err := t.containersOf(ctx, pods)
+	ctx, stop := context.WithTimeout(ctx, requestTimeout)
+	return ctx, func() { stop(); release() }, nil
+}
+
+func (r *Reader) find(ctx context.Context, key v1alpha1.InstanceKey, options wire.LogOptions) (*tail, error) {
+	found, err := r.finder.Find(ctx, exposed.Query{Key: key, Exposure: v1alpha1.ExposeLogs, Resource: options.Resource})
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	return t.readAll(ctx, containers)
-}
-
-func (r *Reader) acquire(ctx context.Context, key v1alpha1.InstanceKey) (release func(), err error) {
-	ctx, cancel := context.WithTimeout(ctx, slotPatience)
-	defer cancel()
-	if release, err = r.slots.Acquire(ctx, key.Cluster.String()); err != nil {
-		return nil, apierrors.NewTooManyRequests("too many logs are being read: try again later", 1)
+	pods, err := r.finder.Pods(ctx, found)
+	if err != nil {
+		return nil, err
 	}
-	return release, nil
-}
-
-func (r *Reader) hostOf(ctx context.Context, key v1alpha1.InstanceKey, name string) (plane.Plane, error) {
-	return r.planes.OnHost(key.Export.Host(name)).For(ctx, v1alpha1.TargetHost, key.Export, key.Cluster)
-}
-
-// forConsumer replaces an error of the host, which may name its nodes, addresses and users.
-func forConsumer(err error) error {
-	switch {
-	case apierrors.IsForbidden(err):
-		return apierrors.NewServiceUnavailable("krop may not read Pods or their logs on the host: ask the provider to grant that")
-	case apierrors.IsNotFound(err), apierrors.IsBadRequest(err):
-		return errGone
-	case errors.As(err, new(*budget.Over)):
-		return apierrors.NewServiceUnavailable("the host has too many Pods or requests for krop to find the log: try again, or ask the provider")
-	default:
-		return apierrors.NewServiceUnavailable("the host did not deliver the log: try again, or ask the provider")
-	}
-}
-
-var errGone = badRequest("the host does not have this log now: its Pod or container may have been replaced")
-
-// badRequest is also the answer if there is no log, as for a Pod. 404 would say that the instance is gone.
-func badRequest(message string) error { return apierrors.NewBadRequest(message) }
-
-// atMost returns the first items, and warns if there are more.
-func atMost[T any](ctx context.Context, items []T, limit int, what string) []T {
-	if len(items) <= limit {
-		return items
-	}
-	warning.AddWarning(ctx, "", fmt.Sprintf("only %d of %d %s are shown", limit, len(items), what))
-	return items[:limit]
+	t := &tail{LogOptions: options, found: found}
+	t.containers, err = t.containersOf(ctx, pods)
+	return t, err
 }

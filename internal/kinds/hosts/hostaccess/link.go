@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/util/connrotation"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/transport/channel"
 	"go.opendefense.cloud/krop/pkg/transport/dialer"
 	"go.opendefense.cloud/krop/pkg/transport/remote"
 )
@@ -118,7 +119,7 @@ func (t smallObjects) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(request)
 	isMany := strings.Contains(request.Header.Get("Accept"), "PartialObjectMetadata") || request.URL.Query().Has("limit") ||
 		request.URL.Query().Has("labelSelector") || strings.Contains(request.URL.Path, "/openapi/v3/api")
-	if err == nil && !isMany {
+	if err == nil && !isMany && !channel.IsUpgraded(request, response) {
 		response.Body = http.MaxBytesReader(nil, response.Body, maxObjectBytes)
 	}
 	return response, err

@@ -178,6 +178,8 @@ type ComposedResource struct {
 	RunHash string `json:"runHash,omitempty" description:"The hash of the template that a child with updatePolicy RunOnce was last created from."`
 	// runResult is what expressions can read of that child once it is cleaned up, as JSON; empty until it has finished.
 	RunResult string `json:"runResult,omitempty" description:"How that child has ended, as JSON."`
+	// repeatUID is the uid of a failed run that a consumer has asked to repeat, until the next run exists.
+	RepeatUID types.UID `json:"repeatUID,omitempty" description:"The uid of a failed run that a consumer has asked to repeat, until the next run exists."`
 	// workloads are those that the child has installed, if it is a release such as a HelmRelease. At most 16 are listed.
 	//
 	// +optional

@@ -122,4 +122,8 @@ const (
 	ReasonAdopted = "Adopted"
 	// ReasonDeletionBlocked says that finalizers keep a child from being deleted.
 	ReasonDeletionBlocked = "DeletionBlocked"
+	// ReasonSessionOpened says that a user has run a command in a Pod of the instance, or connected to a port of it.
+	ReasonSessionOpened = "SessionOpened"
+	// ReasonRunRequested says that a user has started a CronJob of the instance, or asked to repeat a Job.
+	ReasonRunRequested = "RunRequested"
 )

@@ -53,9 +53,9 @@ const (
 // Keeps says whether the child stays.
 func (p DeletionPolicy) Keeps() bool { return p == DeletionOrphan || p == DeletionRetain }
 
-// Exposure is something that consumers may see of a child outside their workspace.
+// Exposure is something that consumers may see of a child outside their workspace, or do with it.
 //
-// +kubebuilder:validation:Enum=messages;logs
+// +kubebuilder:validation:Enum=messages;logs;portforward;exec;run
 type Exposure string
 
 const (
@@ -63,6 +63,12 @@ const (
 	ExposeMessages Exposure = "messages"
 	// ExposeLogs lets consumers read the logs of the child's Pods.
 	ExposeLogs Exposure = "logs"
+	// ExposePortForward lets consumers connect to the resource's ports on the child's Pods.
+	ExposePortForward Exposure = "portforward"
+	// ExposeExec lets consumers run commands in the child's Pods.
+	ExposeExec Exposure = "exec"
+	// ExposeRun lets consumers start a CronJob now, or repeat a Job that has failed.
+	ExposeRun Exposure = "run"
 )
 
 // ResourceGraphDefinition is a blueprint: it describes a kind of API and the resources that every
@@ -428,12 +434,19 @@ type Resource struct {
 	// +listType=atomic
 	ExternalFields []string `json:"externalFields,omitempty"`
 
-	// expose says what consumers may see of the object and its Pods: messages, logs, or both. By default, they only learn why
-	// it is not ready, as a reason from a fixed list.
+	// expose says what consumers may see of the object and its Pods, or do with them: messages, logs, portforward, exec and
+	// run. By default, they only learn why it is not ready, as a reason from a fixed list.
 	//
 	// +optional
 	// +listType=set
 	Expose []Exposure `json:"expose,omitempty"`
+
+	// ports are the TCP ports of the Pods that consumers may connect to. portforward in expose needs at least one.
+	//
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=16
+	Ports []int32 `json:"ports,omitempty"`
 
 	// template is the object to write. Any string in it may hold ${} expressions.
 	//

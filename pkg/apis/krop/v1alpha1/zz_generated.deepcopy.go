@@ -2460,6 +2460,11 @@ func (in *Resource) DeepCopyInto(out *Resource) {
 		*out = make([]Exposure, len(*in))
 		copy(*out, *in)
 	}
+	if in.Ports != nil {
+		in, out := &in.Ports, &out.Ports
+		*out = make([]int32, len(*in))
+		copy(*out, *in)
+	}
 	in.Template.DeepCopyInto(&out.Template)
 	if in.Generate != nil {
 		in, out := &in.Generate, &out.Generate

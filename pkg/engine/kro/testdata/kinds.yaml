@@ -151,3 +151,9 @@
       type: object
       required: [apiGroup, kind, name]
       properties: {apiGroup: {type: string}, kind: {type: string, enum: [Role, ClusterRole]}, name: {type: string}}
+- apiVersion: batch/v1
+  kind: Job
+  plural: jobs
+  namespaced: true
+  properties:
+    spec: {type: object, x-kubernetes-preserve-unknown-fields: true}
