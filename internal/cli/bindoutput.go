@@ -33,13 +33,15 @@ func (b *bindOutput) apply(ctx context.Context, client *offerings.Client, plan *
 	if *b.print.OutputFormat != "" { // scripts expect only the binding that they have named
 		ofNeeds.out, ofNeeds.print = b.notes, genericclioptions.NewPrintFlags("")
 	}
+	isTold := false
 	for _, step := range plan.Steps {
 		if step.NeedsConfirmation && b.asks() {
 			continue // listed with the question
 		}
-		if err := listClaims(ofNeeds.out, b.notes, step); err != nil {
+		if err := listClaims(ofNeeds.out, b.notes, step, isTold && !step.NeedsConfirmation); err != nil {
 			return err
 		}
+		isTold = isTold || showsInstances(step)
 	}
 	err := client.Apply(ctx, plan, func(step offerings.Step, stored offerings.Stored) error {
 		to := b
@@ -58,7 +60,8 @@ func (b *bindOutput) apply(ctx context.Context, client *offerings.Client, plan *
 }
 
 // listClaims shows the claims, and the answer to each. Scripts read the table, so the objects that they cover are no column of it.
-func listClaims(out, notes io.Writer, step offerings.Step) error {
+// isTold says that the user has just read what this provider can see.
+func listClaims(out, notes io.Writer, step offerings.Step, isTold bool) error {
 	switch {
 	case step.NeedsConfirmation:
 		fmt.Fprintf(out, "%s needs %s, of another provider.\n", step.NeededBy, step.Export)
@@ -81,8 +84,7 @@ func listClaims(out, notes io.Writer, step offerings.Step) error {
 	if err := table.Flush(); err != nil {
 		return err
 	}
-	// Of every API: the provider can add functions to a blueprint without asking again.
-	if schema.ParseGroupResource(step.Name().Name).Group != v1alpha1.GroupVersion.Group {
+	if showsInstances(step) && !isTold {
 		fmt.Fprintln(out, "\nThe provider, and any functions that it calls, can see your instances, their children, and what they read.")
 	}
 	announceDefault(out, step)
@@ -91,6 +93,11 @@ func listClaims(out, notes io.Writer, step offerings.Step) error {
 		fmt.Fprintln(notes, scopes)
 	}
 	return err
+}
+
+// showsInstances holds for every API of a provider with claims: it can add functions to a blueprint without asking again.
+func showsInstances(step offerings.Step) bool {
+	return len(step.Claims) > 0 && schema.ParseGroupResource(step.Name().Name).Group != v1alpha1.GroupVersion.Group
 }
 
 // announceDefault tells of the instance that uses the claims without an order.

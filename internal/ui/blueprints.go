@@ -3,7 +3,6 @@ package ui
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -53,7 +52,7 @@ type blueprintDetails struct {
 
 	NotReady *v1alpha1.NotReadyInstances `json:"notReady,omitempty"`
 	// Stages are status.rollout.stages.
-	Stages json.RawMessage `json:"stages,omitempty"`
+	Stages []v1alpha1.StageStatus `json:"stages,omitempty"`
 }
 
 // blueprintNode is a resource of a blueprint.
@@ -140,8 +139,8 @@ func (s *Server) blueprint(r *http.Request, f *follower) (func(context.Context) 
 		if err != nil {
 			return nil, err
 		}
-		if out.Stages, err = stagesOf(object); err != nil {
-			return nil, err
+		if state := blueprint.Status.Rollout; state != nil {
+			out.Stages = state.Stages
 		}
 		paths := s.pathsOf(ctx, knownPaths, func() *v1alpha1.ResourceGraphDefinition { return blueprint })
 		paths.inMarks(out.Blueprint.Marks)
@@ -160,15 +159,6 @@ func (s *Server) blueprint(r *http.Request, f *follower) (func(context.Context) 
 		out.Revisions = describeRevisions(name, stored, counts)
 		return out, cmp.Or(problem, err)
 	}, nil
-}
-
-// stagesOf is nil for a blueprint without stages.
-func stagesOf(blueprint *unstructured.Unstructured) (json.RawMessage, error) {
-	stages, found, err := unstructured.NestedSlice(blueprint.Object, "status", "rollout", "stages")
-	if err != nil || !found {
-		return nil, err
-	}
-	return json.Marshal(stages)
 }
 
 // withoutGraph takes off what a list of revisions doesn't show.
