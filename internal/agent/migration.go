@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/retry"
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/agent/conversion"
@@ -22,6 +21,7 @@ import (
 	"go.opendefense.cloud/krop/internal/agent/instance"
 	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/concurrent"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -126,7 +126,7 @@ func (i *installer) rewriteAll(ctx context.Context, installed, next *apiextensio
 	}
 	for _, key := range keys {
 		rewrites.Go(func() error {
-			err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { return i.rewrite(ctx, resource, key, next) })
+			err := retry.OnConflict(retry.DefaultBackoff, func() error { return i.rewrite(ctx, resource, key, next) })
 			if err != nil && !plane.IsGone(err) {
 				return fmt.Errorf("storing %s in version %s: %w", key, resource.Version, err)
 			}

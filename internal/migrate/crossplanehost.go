@@ -22,9 +22,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
-	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -146,7 +146,7 @@ func (h *hostCluster) current(ctx context.Context, o *original) (*hostObject, er
 
 // edit writes only if the object still exists, and changes.
 func (h *hostCluster) edit(ctx context.Context, o *original, change func(*unstructured.Unstructured) error) error {
-	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
+	return retry.OnConflict(retry.DefaultRetry, func() error {
 		found, err := h.current(ctx, o)
 		if found == nil {
 			return err

@@ -20,6 +20,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/client/servedkinds"
 	"go.opendefense.cloud/krop/pkg/apis/wire"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -64,7 +65,7 @@ var untilDescribed = wait.Backoff{Duration: 250 * time.Millisecond, Steps: 20}
 // form is for an order, unless the request names an instance.
 func (s *Server) form(r *http.Request) (*form, error) {
 	query, out := r.URL.Query(), &form{}
-	err := retryWhile(untilDescribed, func(err error) bool { return errors.Is(err, servedkinds.ErrNotServed) }, func() (err error) {
+	err := retry.OnError(untilDescribed, func(err error) bool { return errors.Is(err, servedkinds.ErrNotServed) }, func() (err error) {
 		out.Kind, err = s.kinds.Find(metav1.GroupVersionResource{Group: query.Get("group"), Version: query.Get("version"), Resource: query.Get("resource")})
 		return err
 	})

@@ -12,12 +12,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/internal/client/servedkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/engine/consent"
 )
 
@@ -99,7 +98,7 @@ func (s *submission) run(ctx context.Context) error {
 	case s.draft.Base == nil:
 		return s.send(ctx, s.request(http.MethodPost), s.draft.manifest(s.kind, nil))
 	default:
-		return retryWhile(retry.DefaultRetry, apierrors.IsConflict, func() error { return s.update(ctx) })
+		return retry.OnConflict(retry.DefaultRetry, func() error { return s.update(ctx) })
 	}
 }
 
@@ -114,15 +113,6 @@ func checkNamespace(name string) field.ErrorList {
 	default:
 		return nil
 	}
-}
-
-// retryWhile returns the error of the last attempt. retry.OnError itself returns nil for an attempt whose context has ended.
-func retryWhile(backoff wait.Backoff, isPassing func(error) bool, attempt func() error) (last error) {
-	_ = retry.OnError(backoff, isPassing, func() error {
-		last = attempt()
-		return last
-	})
-	return last
 }
 
 func (s *submission) reject(invalid field.ErrorList) error {

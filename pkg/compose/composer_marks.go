@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/compose/rejection"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -43,7 +43,7 @@ func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory
 
 func (c *Composer) editAll(ctx context.Context, request Request, rows []v1alpha1.ComposedResource, edit childEdit) error {
 	return cmp.Or(pass.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) error {
-		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return c.mark(ctx, request, row, edit) })
+		err := retry.OnConflict(retry.DefaultRetry, func() error { return c.mark(ctx, request, row, edit) })
 		if err == nil || plane.IsGone(err) {
 			return nil
 		}

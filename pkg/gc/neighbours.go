@@ -11,11 +11,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/client-go/util/retry"
 	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose/deletionwait"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
@@ -250,7 +250,7 @@ func (n *neighbours) RecordRelease(ctx context.Context, child deletion.Child) er
 	}
 	for _, container := range containers {
 		for _, key := range n.keysIn(n.owners, container, child.InstanceUID) {
-			if err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return n.keepContainer(ctx, key, container) }); err != nil {
+			if err := retry.OnConflict(retry.DefaultRetry, func() error { return n.keepContainer(ctx, key, container) }); err != nil {
 				return registry.Unavailable("its namespace can't be marked as kept now", err)
 			}
 		}

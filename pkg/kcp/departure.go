@@ -13,9 +13,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 )
 
 // When a provider's workspace is deleted, kcp doesn't delete the blueprints in it. So each export has krop's finalizer: it keeps
@@ -91,7 +91,7 @@ func (w *workspace) letGo(ctx context.Context, export *apisv1alpha2.APIExport) e
 // release removes krop's finalizer from an export.
 func (w *workspace) release(ctx context.Context, name string, uid types.UID) error {
 	exports := w.kcp.ApisV1alpha2().APIExports()
-	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
+	err := retry.OnConflict(retry.DefaultRetry, func() error {
 		export, err := exports.Get(ctx, name, metav1.GetOptions{})
 		if err != nil || export.UID != uid || !slices.Contains(export.Finalizers, v1alpha1.Finalizer) {
 			return err

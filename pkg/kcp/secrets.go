@@ -7,10 +7,10 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apis/wire"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 )
 
@@ -74,7 +74,7 @@ func (r *route) fill(ctx context.Context) error {
 		return err
 	}
 	var secret wire.Secret
-	err := retry.RetryOnConflict(retry.DefaultRetry, func() (err error) {
+	err := retry.OnConflict(retry.DefaultRetry, func() (err error) {
 		if secret, err = r.chooseSecret(ctx); err != nil {
 			return err
 		}

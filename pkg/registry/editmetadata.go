@@ -8,15 +8,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apiserver/pkg/registry/rest"
-	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 )
 
 // EditMetadata changes the metadata of a stored object, also what is reserved, and returns the object; nil if it is gone. edit may be called
 // several times. If it changes nothing, nothing is written.
 func (r *Records) EditMetadata(ctx context.Context, key v1alpha1.InstanceKey, edit func(*unstructured.Unstructured)) (stored *unstructured.Unstructured, err error) {
-	err = retry.RetryOnConflict(retry.DefaultRetry, func() (err error) {
+	err = retry.OnConflict(retry.DefaultRetry, func() (err error) {
 		if stored, err = r.Get(ctx, key); err != nil {
 			return err
 		}

@@ -5,9 +5,9 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/workload/exposed"
 )
@@ -81,7 +81,7 @@ func (e Exposing) EditStatus(ctx context.Context, of *exposed.Instance, edit fun
 		return errUnloaded
 	}
 	defer unlock()
-	return retry.RetryOnConflict(retry.DefaultRetry, func() error { // the lock does not hold for other replicas
+	return retry.OnConflict(retry.DefaultRetry, func() error { // the lock does not hold for other replicas
 		stored, err := served.Records.Get(ctx, of.Key)
 		if err != nil || stored.GetUID() != of.Object.GetUID() {
 			return errUnloaded

@@ -50,6 +50,12 @@ var rules = []rule{
 	},
 	{
 		packages:  product,
+		except:    []string{module + "/pkg/concurrent/retry"},
+		forbidden: []string{"k8s.io/client-go/util/retry"},
+		reason:    "it returns nil for an attempt that has timed out: use pkg/concurrent/retry",
+	},
+	{
+		packages:  product,
 		except:    []string{module + "/pkg/kcp"},
 		forbidden: kcpPublishing,
 		reason:    "kcp's main branch renames its publishing types: what knows them is one package",

@@ -22,10 +22,10 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
-	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/internal/agent/definition"
 	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/transport/remote"
 )
 
@@ -84,7 +84,7 @@ func Prepare(ctx context.Context, user *rest.Config, r Request) (*Result, error)
 		return nil, err
 	}
 	var result *Result
-	err = retry.RetryOnConflict(retry.DefaultRetry, func() (err error) {
+	err = retry.OnConflict(retry.DefaultRetry, func() (err error) {
 		result, err = r.run(ctx, user, workspace)
 		return err
 	})

@@ -12,7 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/util/retry"
+
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 )
 
 // untilCached waits three seconds in all. kcp decides from caches who may bind, and forbids an export or a right that it has just stored.

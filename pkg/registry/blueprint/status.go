@@ -11,10 +11,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/concurrent/retry"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/message/quote"
@@ -47,7 +47,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, blueprint *v1alpha1.Resou
 // updateStatusWith also moves the rollout on. next gets the state that is stored now: a replica that is behind must not undo what
 // another one has decided.
 func (r *Reconciler) updateStatusWith(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, next func(stored *v1alpha1.RolloutStatus) *v1alpha1.RolloutStatus) error {
-	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
+	return retry.OnConflict(retry.DefaultRetry, func() error {
 		current, err := r.records.Get(ctx, r.keyOf(blueprint))
 		if err != nil {
 			return err
