@@ -199,11 +199,6 @@ func (s shops) execs() {
 	if err != nil || got.Stdout != input || got.Stderr != "done\n" {
 		s.Errorf("got %d of %d bytes, and %v", len(got.Stdout), len(input), err)
 	}
-	tty := bed.Kubectl(owner).Command(s.Context(), s.asUser("editor", "exec", "-it", "--", "sh")...)
-	py := exec.Command("python3", append([]string{"/tmp/sess/pty_try.py"}, tty.Args...)...)
-	py.Env = tty.Env
-	pyOut, pyErr := py.CombinedOutput()
-	s.Log(string(pyOut), pyErr)
 	s.fails(owner, "check that the container has this program", s.asUser("editor", "exec", "--", "no-such-program")...)
 	s.fails(owner, "choose one of database", s.asUser("editor", "exec", "--resource=migration", "--", "true")...)
 }

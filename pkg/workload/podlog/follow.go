@@ -27,7 +27,7 @@ const (
 	// megabytes for each, and could stall the host's other calls.
 	maxFollowed = 512
 	// maxFollowedPerConsumer is enough for two requests with the most containers.
-	maxFollowedPerConsumer = 2 * maxContainers
+	maxFollowedPerConsumer = 40
 	// maxLineBytes fits into one message, even if each byte has to be spelled out.
 	maxLineBytes = 16 << 10
 )
