@@ -16,7 +16,8 @@ var (
 	otherFiles = strings.Fields(`admission.go exportidentity.go function.go functionimage.go gitops.go host.go operation.go operationrun.go
 		owners.go package.go shards.go withdrawal.go`)
 	otherReasons = strings.Fields(`Compiled CompileFailed Cycle Published PublishFailed Serving NoBinding NotRouted RolesMissing ConsumersNotApart
-		RolloutProgressing RolloutPaused RolloutStopped DefaultInstanceRejected ChildFailed Adopted DeletionBlocked FunctionResult`)
+		RolloutProgressing RolloutWaiting RolloutPaused RolloutStopped DefaultInstanceRejected ChildFailed Adopted DeletionBlocked FunctionResult
+		SessionOpened RunRequested`)
 )
 
 func declaredReasons(t *testing.T) (declared []string) {
