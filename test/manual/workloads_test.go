@@ -18,6 +18,7 @@ import (
 var (
 	workloadKind = regexp.MustCompile(`kind: (Deployment|StatefulSet|DaemonSet|Job|CronJob|Pod)\b`)
 	wholeObject  = regexp.MustCompile(`(?m)^kind: (ResourceGraphDefinition|Operation|Composition)$`)
+	computedList = regexp.MustCompile(`(?m)\b(env|envFrom): \$\{.*$`)
 	expression   = regexp.MustCompile(`\$\{[^}]*\}|\{\{.*?\}\}`)
 )
 
@@ -37,10 +38,10 @@ func TestWorkloadsThatReadersCopyHaveProbesAndRequests(t *testing.T) {
 	}
 }
 
-// manifestsIn leaves out a page's excerpts.
+// manifestsIn leaves out the excerpts in pages and in test cases.
 func manifestsIn(t *testing.T, file string) (texts []string) {
 	t.Helper()
-	if !slices.Contains([]string{".yaml", ".tmpl", ".md"}, path.Ext(file)) {
+	if !slices.Contains([]string{".yaml", ".tmpl", ".md"}, path.Ext(file)) || strings.HasSuffix(file, ".case.yaml") {
 		return nil
 	}
 	page, err := manual.Read(file)
@@ -64,6 +65,7 @@ func manifestsIn(t *testing.T, file string) (texts []string) {
 // checkWorkloads reads lines, since a workload may be in the text of a Go template.
 func checkWorkloads(t *testing.T, file, text string) (checked int) {
 	t.Helper()
+	text = computedList.ReplaceAllString(text, "$1: []")
 	lines, serves := strings.Split(expression.ReplaceAllString(text, "1"), "\n"), true
 	for i, line := range lines {
 		if kind := workloadKind.FindStringSubmatch(line); kind != nil {
