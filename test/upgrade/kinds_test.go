@@ -143,6 +143,7 @@ func opensWhole(s shell, older string, data releasedData) {
 	}
 	data.settle(s)
 	data.expect(s, stored)
+	expectPathsOnOrphans(stored)
 	eventually(t, func() error { return stored.keptBy(data.everything(t, bed)) })
 	// The children of the Project with a Usage are protected. Format 5 has not marked them so.
 	s.await(testbed.Consumer, "kubectl get configmap/shop-settings -o yaml", v1alpha1.AnnotationInstanceProtected+`: "true"`)
@@ -162,6 +163,15 @@ func opensWhole(s shell, older string, data releasedData) {
 	for name, was := range composed {
 		if is := after[name]; is == nil || is.GetUID() != was.GetUID() {
 			t.Errorf("%s was deleted", name)
+		}
+	}
+}
+
+// expectPathsOnOrphans allows for the write that adds the path of a workspace to an Orphan's spec.
+func expectPathsOnOrphans(stored objects) {
+	for name, object := range stored {
+		if strings.HasPrefix(name, "provider/orphans/") {
+			unstructured.RemoveNestedField(object.Object, "metadata", "generation")
 		}
 	}
 }
