@@ -176,6 +176,8 @@ func (j *Judge) noteResult(step Step) {
 			a.unattached = data.Bypassed
 			a.deleted = step.After.Deleting                             // a nested instance has made it while its parent was paused
 			a.consented = j.hasConsent && !step.After.Edition.has(data) // an instance on an earlier revision has made it
+			// An operator has made it for a child whose deletion this write has asked for.
+			a.dropped = step.Request == Write && step.File.Dropped && step.Consents && isDroppedBy(step, data)
 		}
 		a.orphaned = data.Orphan || (a.orphaned && step.After.Deleting)
 		if data.Attached {
