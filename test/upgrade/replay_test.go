@@ -198,6 +198,7 @@ var masks = []struct {
 	{regexp.MustCompile(`(127\.0\.0\.1|localhost):\d+`), "ADDRESS"},
 	{regexp.MustCompile(`-([a-z2-7]{13}|[0-9a-f]{12,16})\b`), "-HASH"},
 	{regexp.MustCompile(`\b(\d+[hms])+\b`), "AGE"},
+	{regexp.MustCompile(`krop's \d+ kinds`), "krop's N kinds"},
 	{regexp.MustCompile(`(\S)  +`), "$1  "},
 	{regexp.MustCompile(`(?m),? *$`), ""},
 	{regexp.MustCompile(`(?m)^\[\]$`), "[\n]"},

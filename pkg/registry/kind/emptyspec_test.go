@@ -23,3 +23,26 @@ func TestAnObjectWithoutASpecIsRejectedIfAnEmptyOneIs(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoredObjectWithoutASpecOutlastsARuleThatRequiresOne(t *testing.T) {
+	k := newKind(t, definition(t, newGroup(), func(crd *apiextensionsv1.CustomResourceDefinition) {
+		spec := root(crd).Properties["spec"]
+		spec.XValidations = nil
+		root(crd).Properties["spec"], root(crd).Required = spec, []string{"spec"}
+	}))
+	strategy, ctx := newStore(t, k).Main.UpdateStrategy, in(t.Context(), clusterNumber(1), "default")
+	whole := decoded(k, "old", func(object *unstructured.Unstructured) {
+		object.SetNamespace("default")
+		object.SetResourceVersion("1")
+	})
+	bare := whole.DeepCopy()
+	delete(bare.Object, "spec")
+	labelled := bare.DeepCopy()
+	labelled.SetLabels(map[string]string{"team": "shop"})
+	if errs := strategy.ValidateUpdate(ctx, labelled, bare); len(errs) > 0 {
+		t.Errorf("a label: %v", errs)
+	}
+	if errs := strategy.ValidateUpdate(ctx, bare, whole); len(errs) == 0 {
+		t.Error("the spec can be removed")
+	}
+}

@@ -120,13 +120,21 @@ func (s strategy) Validate(ctx context.Context, object runtime.Object) field.Err
 
 // validateAsEmpty rejects an object without a spec if an empty one is invalid. Stored ones may stay so.
 func (s strategy) validateAsEmpty(ctx context.Context, object *unstructured.Unstructured) field.ErrorList {
+	if empty := s.withSpec(object); empty != object {
+		return s.customResourceStrategy.Validate(ctx, empty)
+	}
+	return nil
+}
+
+// withSpec returns a copy with an empty spec if an object could have one and has none. Otherwise it returns the object.
+func (s strategy) withSpec(object *unstructured.Unstructured) *unstructured.Unstructured {
 	if _, takesSpec := s.kind.schema.schema.Properties["spec"]; !takesSpec || object.Object["spec"] != nil {
-		return nil
+		return object
 	}
 	empty := object.DeepCopy()
 	empty.Object["spec"] = map[string]any{}
 	s.kind.schema.Default(empty)
-	return s.customResourceStrategy.Validate(ctx, empty)
+	return empty
 }
 
 // ValidateUpdate accepts an object whose texts take too long to test if its spec hasn't changed: it was stored before the schema
@@ -140,7 +148,12 @@ func (s strategy) ValidateUpdate(ctx context.Context, object, old runtime.Object
 		return problems
 	}
 	return inTime(ctx, func(ctx context.Context) field.ErrorList {
-		problems := append(s.customResourceStrategy.ValidateUpdate(ctx, object, old), s.kind.validateReplicas(object, old)...)
+		problems := s.customResourceStrategy.ValidateUpdate(ctx, now, before)
+		// A rule that came later may have made the spec required. An object without one can do what it could with an empty one.
+		if len(problems) > 0 && before.Object["spec"] == nil {
+			problems = s.customResourceStrategy.ValidateUpdate(ctx, s.withSpec(now), s.withSpec(before))
+		}
+		problems = append(problems, s.kind.validateReplicas(object, old)...)
 		if now.GetName() != before.GetName() {
 			return problems
 		}
