@@ -2,6 +2,7 @@ package absence
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,9 +11,12 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -30,7 +34,9 @@ func TestARestoreOfKropDeletesNothingAndInstancesTakeTheirChildrenBack(t *testin
 	s.applyCrate("dropped", "", "extra: [more]")
 	s.kubectl(s.consumer, "delete", "crate/again", "configmap/repaired-near")
 	s.applyCrate("again", "", "")
-	s.awaitSynced("repaired")
+	s.awaitSyncedAnd(func(crate *unstructured.Unstructured) error {
+		return errors.Join(testbed.ConditionIs(crate, "Ready", "False"), testbed.ConditionIs(crate, v1alpha1.ConditionDataRecreated, "True"))
+	}, "repaired")
 	before := s.children()
 
 	whileDown(t, restore)
@@ -39,7 +45,10 @@ func TestARestoreOfKropDeletesNothingAndInstancesTakeTheirChildrenBack(t *testin
 		"safe-plain InstanceAbsent Protected", "new-near InstanceAbsent InConsumerWorkspace", "new-far InstanceAbsent HoldsData",
 		"new-disk InstanceAbsent HoldsData", "grown-more NotInInventory HoldsData", "dropped-more NotInInventory HoldsData",
 	}
-	s.awaitSynced("again", "repaired", "grown")
+	s.awaitSynced("again", "grown")
+	s.awaitSyncedAnd(func(crate *unstructured.Unstructured) error { // the backup is from before the loss
+		return poll.Want(engine.IsReady(crate), "its children are not ready")
+	}, "repaired")
 	s.awaitChildren(before)
 	found := s.awaitOrphans(append(kept, "new-plain InstanceAbsent")...)
 	if plain := found["new-plain"].Spec; plain.DeleteAfter.Sub(plain.Since.Time) != 24*time.Hour || plain.Instance.Name != "new" {

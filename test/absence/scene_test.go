@@ -144,6 +144,12 @@ func (s scene) client(user testbed.User, resource schema.GroupVersionResource) d
 // awaitSynced waits until crates are ready, and their inventories have the children that exist.
 func (s scene) awaitSynced(names ...string) {
 	s.Helper()
+	s.awaitSyncedAnd(func(crate *unstructured.Unstructured) error { return testbed.ConditionIs(crate, "Ready", "True") }, names...)
+}
+
+// awaitSyncedAnd takes another check in the place of Ready.
+func (s scene) awaitSyncedAnd(check func(*unstructured.Unstructured) error, names ...string) {
+	s.Helper()
 	for _, name := range names {
 		eventually(s.T, name+" is ready", func() error {
 			instance, err := s.client(s.consumer, crates).Namespace("default").Get(s.Context(), name, metav1.GetOptions{})
@@ -157,7 +163,7 @@ func (s scene) awaitSynced(names ...string) {
 					return fmt.Errorf("the inventory has %+v", row)
 				}
 			}
-			return errors.Join(err, testbed.ConditionIs(instance, "Ready", "True"), testbed.ConditionIs(instance, "Synced", "True"))
+			return errors.Join(err, check(instance), testbed.ConditionIs(instance, "Synced", "True"))
 		})
 	}
 }
