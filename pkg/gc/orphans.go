@@ -75,7 +75,7 @@ type sweep struct {
 	// stored reads after the candidates were found. An instance is stored before its children are created, so one that is missing is
 	// absent.
 	stored storedUIDs
-	// recorded is called for each orphan that stays, and check then waits until reads find its record. It may be nil.
+	// recorded is called for each child that stays. For an orphan, check then waits until reads find its record. It may be nil.
 	recorded func()
 }
 
@@ -136,6 +136,9 @@ func (s sweep) check(ctx context.Context, c candidate) (again time.Duration, err
 	case err != nil:
 		return 0, err
 	case awaits:
+		if s.recorded != nil { // no Orphan keeps its container yet, and the restored instance may no longer want the child
+			s.recorded()
+		}
 		return sweepRetry, s.forget(ctx, c) // the child has no event if that instance goes
 	default:
 		return s.decide(ctx, o)

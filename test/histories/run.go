@@ -135,7 +135,7 @@ var longerHistories = []string{
 	"protect@1+,end-namespace", "retain@1+,end-namespace", "lose-storage@2+,backup,retain,restore-unread,drop",
 	"end-namespace,retain@1+,unready,restore-unlisted,end-namespace", "pause,drop,add,unlist",
 	"delete-unread,apply,backup,rename-allowed,restore", "rename-allowed@3+,restore-unlisted,delete-unlisted@6+,apply",
-	"delete-unread,apply@4+,drop-unlisted@4+,remove",
+	"delete-unread,apply@4+,drop-unlisted@4+,remove", "delete-unread,apply,restore@3+,drop-by-id",
 }
 
 func (s *search) checkLonger(t *testing.T) {
