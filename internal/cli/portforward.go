@@ -123,7 +123,7 @@ func (f forwarder) listen(ctx context.Context, port string) (net.Listener, error
 
 // serve returns nil when ctx ends. A connection that fails does not end it: the next one may find a new Pod.
 func (f forwarder) serve(ctx context.Context, listener net.Listener) error {
-	defer listener.Close()
+	defer func() { _ = listener.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = listener.Close() })()
 	for {
 		local, err := listener.Accept()
@@ -134,7 +134,7 @@ func (f forwarder) serve(ctx context.Context, listener net.Listener) error {
 			return fmt.Errorf("accepting a connection: %w", err)
 		}
 		go func() {
-			defer local.Close()
+			defer func() { _ = local.Close() }()
 			if err := f.forward(ctx, local); err != nil && ctx.Err() == nil {
 				fmt.Fprintf(f.problems, "Error: port %d: %s\n", f.options.Port, plainLine(err.Error()))
 			}
