@@ -6,6 +6,8 @@ require (
 	github.com/chromedp/cdproto v0.162.8
 	github.com/chromedp/chromedp v0.25.0
 	go.opendefense.cloud/krop v0.0.0
+	k8s.io/client-go v0.36.8
+	sigs.k8s.io/yaml v1.6.0
 )
 
 require (
@@ -97,7 +99,6 @@ require (
 	k8s.io/apiextensions-apiserver v0.36.8 // indirect
 	k8s.io/apimachinery v0.36.8 // indirect
 	k8s.io/apiserver v0.36.8 // indirect
-	k8s.io/client-go v0.36.8 // indirect
 	k8s.io/component-base v0.36.8 // indirect
 	k8s.io/klog/v2 v2.140.0 // indirect
 	k8s.io/kube-openapi v0.0.0-20260821135717-be32def86098 // indirect
@@ -109,7 +110,6 @@ require (
 	sigs.k8s.io/randfill v1.0.0 // indirect
 	sigs.k8s.io/release-utils v0.12.4 // indirect
 	sigs.k8s.io/structured-merge-diff/v6 v6.4.2 // indirect
-	sigs.k8s.io/yaml v1.6.0 // indirect
 )
 
 replace go.opendefense.cloud/krop => ../..
