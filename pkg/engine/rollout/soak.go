@@ -31,8 +31,8 @@ func soakEnds(status *v1alpha1.RolloutStatus, soak time.Duration, since time.Tim
 	return slices.MaxFunc([]time.Time{status.SoakStartTime.Add(soak), since.Add(min(soak, soakAfterStart))}, time.Time.Compare)
 }
 
-// isSoaking begins the soak of a stage whose steps have ended, or continues it. It is false once that is over.
-func isSoaking(next *v1alpha1.RolloutStatus, stage *v1alpha1.StageStatus, in Situation) bool {
+// continueSoak begins the soak of a stage whose steps have ended, or continues it. It is false once that is over.
+func continueSoak(next *v1alpha1.RolloutStatus, stage *v1alpha1.StageStatus, in Situation) bool {
 	if next.SoakStartTime == nil {
 		next.SoakStartTime = &metav1.Time{Time: in.Now.Truncate(precision)}
 	}
@@ -66,7 +66,9 @@ func duringSoak(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Compositio
 		return withStability(previous, &v1alpha1.Stability{Ready: true, LastTransitionTime: rollout.SoakStartTime, ReadySeconds: rollout.MinReadySeconds})
 	}
 	record := StabilityOf(previous)
-	if since, isReady := readySince(record); isReady && record.Relapses > 0 && !IsFlapping(record) && now.Sub(since) > relapseMemory {
+	since, isReady := readySince(record)
+	hasRecovered := isReady && now.Sub(since) > relapseMemory
+	if hasRecovered && record.Relapses > 0 && !IsFlapping(record) {
 		forgiven := *record
 		forgiven.Relapses = 0
 		return withStability(previous, &forgiven)

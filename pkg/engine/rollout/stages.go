@@ -156,7 +156,7 @@ func awaitApproval(next *v1alpha1.RolloutStatus, at int, why string) {
 	wait(next)
 }
 
-// wait leaves a rollout paused.
+// wait makes a progressing rollout a waiting one. One that is paused or stopped stays so.
 func wait(next *v1alpha1.RolloutStatus) {
 	if next.State == v1alpha1.RolloutProgressing {
 		next.State = v1alpha1.RolloutWaiting
@@ -174,9 +174,11 @@ func runStage(next *v1alpha1.RolloutStatus, at int, in Situation) bool {
 	if !hasEnded {
 		return false
 	}
-	switch {
-	case !next.Untried && soak > 0 && !isReleased && isSoaking(next, stage, in):
+	needsSoak := !next.Untried && soak > 0 && !isReleased
+	if needsSoak && continueSoak(next, stage, in) {
 		return false
+	}
+	switch {
 	case following < 0:
 		stage.State = v1alpha1.StageUntried // unless the rollout's end says otherwise
 		complete(next, protects)
@@ -220,6 +222,7 @@ func runStepsOf(stage *v1alpha1.StageStatus, next *v1alpha1.RolloutStatus, in Si
 // wasEditedWhileReady recognises the record that Passed leaves. Teams edit their instances in staging all day.
 func wasEditedWhileReady(next *v1alpha1.RolloutStatus, i Instance) bool {
 	previous := i.Composition.Previous
-	hasPassed := i.Composition.GraphRevision >= next.Revision && previous != nil && !previous.Ready && previous.Until == nil
-	return hasPassed && i.Health == Ready && !lacksChildren(i.Composition) && !IsScaledToZero(i.Composition.Resources)
+	hasPassed := previous != nil && !previous.Ready && previous.Until == nil
+	runsWhole := i.Health == Ready && !lacksChildren(i.Composition) && !IsScaledToZero(i.Composition.Resources)
+	return i.Composition.GraphRevision >= next.Revision && hasPassed && runsWhole
 }
