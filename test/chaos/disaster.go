@@ -53,7 +53,8 @@ func (r *run) strike(ctx context.Context, seed uint64) error {
 		r.migrates(seed),
 		d.steps(r, random),
 		[]step{r.settle, r.inspect},
-		[]step{r.startRound, r.publishes(firstDesign()), patiently(r.rolledOut), r.checkData}, // rounds begin with this design
+		// Rounds begin with this design. A protected instance gets it only when its protection ends, and the consent must still be known then.
+		[]step{r.startRound, r.publishes(firstDesign()), patiently(r.rolledOut), r.exposes(older), patiently(r.rolledOut), r.checkData},
 	)
 	for i, next := range steps {
 		if err := next(ctx); err != nil {
@@ -152,6 +153,16 @@ func (r *run) applies(these ...key) step {
 			return a.err
 		}
 		return r.send(ctx, c, protect, k).err
+	})
+}
+
+// exposes ends the protection of instances, if they exist.
+func (r *run) exposes(these ...key) step {
+	return r.forAll(these, func(ctx context.Context, c *consumer, k key) error {
+		if a := r.send(ctx, c, expose, k); !a.names(metav1.StatusReasonNotFound, resource, k.name) {
+			return a.err
+		}
+		return nil
 	})
 }
 

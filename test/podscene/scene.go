@@ -41,7 +41,7 @@ type Scene struct {
 	Pods map[string]*corev1.Pod
 	// ReadLog answers a request for a log.
 	ReadLog func(ctx context.Context, pod string) (string, error)
-	// Kubelet serves a stream. The connection is closed in order when it returns.
+	// Kubelet serves the streams that are dialed from now on. The connection is closed in order when it returns.
 	Kubelet func(to plane.PodStream, conn *websocket.Conn)
 	// DialError fails each stream, unless it is nil.
 	DialError error
@@ -175,13 +175,14 @@ func (s *Scene) Dial(ctx context.Context, _ v1alpha1.HostKey, to plane.PodStream
 	if s.DialError != nil {
 		return nil, s.DialError
 	}
+	kubelet := s.Kubelet
 	return s.Connect(ctx, to.Protocol, func(w http.ResponseWriter, r *http.Request) {
 		conn, err := websocket.Accept(w, r, &websocket.AcceptOptions{Subprotocols: []string{to.Protocol}})
 		if err != nil {
 			s.t.Error(err)
 			return
 		}
-		s.Kubelet(to, conn)
+		kubelet(to, conn)
 		_ = conn.Close(websocket.StatusNormalClosure, "")
 	})
 }
