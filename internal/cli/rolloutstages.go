@@ -67,15 +67,11 @@ func (a approval) change(blueprint *v1alpha1.ResourceGraphDefinition) (map[strin
 		return nil, fmt.Errorf("the rollout of rgd/%s has revision %d, and not %d: see krop rollout history rgd/%[1]s", blueprint.Name, state.Revision, a.revision)
 	case state.State == v1alpha1.RolloutStopped:
 		return nil, fmt.Errorf("the rollout of revision %d has stopped, and no approval continues it: %s", state.Revision, state.Message)
-	case !isAhead(state.Stages[at]):
+	case !rollout.IsAhead(state.Stages[at]):
 		return nil, fmt.Errorf("the rollout of revision %d has already reached stage %s", state.Revision, a.stage)
 	}
 	approved := slices.DeleteFunc(names, func(name string) bool { return name != a.stage && !rollout.IsApproved(settings, state.Revision, name) })
 	return map[string]any{"approval": v1alpha1.RolloutApproval{Revision: state.Revision, Stages: approved}}, nil
-}
-
-func isAhead(stage v1alpha1.StageStatus) bool {
-	return stage.State == v1alpha1.StagePending || stage.State == v1alpha1.StageNeedsApproval
 }
 
 // describeStages is a table; empty without stages.
@@ -95,9 +91,7 @@ func describeStages(state *v1alpha1.RolloutStatus) string {
 
 // howToApprove is a line with the command that continues a waiting rollout; empty if only time does.
 func howToApprove(blueprint string, state *v1alpha1.RolloutStatus) string {
-	at := slices.IndexFunc(state.Stages, func(stage v1alpha1.StageStatus) bool {
-		return isAhead(stage) && (stage.Name != v1alpha1.StageRest || stage.Instances > 0)
-	})
+	at := rollout.NextStage(state)
 	if at < 0 {
 		return ""
 	}

@@ -100,10 +100,15 @@ func awaitPlaces(next, stored *v1alpha1.RolloutStatus, instances []Instance) boo
 	return true
 }
 
-// nextStage is the first that has not begun; -1 if there is none. Nobody has to approve a rest without instances.
-func nextStage(status *v1alpha1.RolloutStatus) int {
+// IsAhead says that a stage has not begun.
+func IsAhead(stage v1alpha1.StageStatus) bool {
+	return stage.State == v1alpha1.StagePending || stage.State == v1alpha1.StageNeedsApproval
+}
+
+// NextStage is the index of the first that IsAhead; -1 if there is none. Nobody has to approve a rest without instances.
+func NextStage(status *v1alpha1.RolloutStatus) int {
 	return slices.IndexFunc(status.Stages, func(stage v1alpha1.StageStatus) bool {
-		return stage.State == v1alpha1.StagePending && (stage.Name != v1alpha1.StageRest || stage.Instances > 0)
+		return IsAhead(stage) && (stage.Name != v1alpha1.StageRest || stage.Instances > 0)
 	})
 }
 
@@ -129,7 +134,7 @@ func mayBegin(next *v1alpha1.RolloutStatus, at int, spec *v1alpha1.Rollout) bool
 
 // beginStage begins the next stage, or completes the rollout. It is false if the rollout has to wait.
 func beginStage(next *v1alpha1.RolloutStatus, in Situation) bool {
-	at := nextStage(next)
+	at := NextStage(next)
 	switch {
 	case next.State == v1alpha1.RolloutStopped && !next.Temporary:
 		return false
@@ -165,7 +170,7 @@ func wait(next *v1alpha1.RolloutStatus) {
 
 // runStage runs the steps and the soak of the stage that has begun. It is false if the rollout has to wait.
 func runStage(next *v1alpha1.RolloutStatus, at int, in Situation) bool {
-	stage, following := &next.Stages[at], nextStage(next)
+	stage, following := &next.Stages[at], NextStage(next)
 	in.Instances = slices.DeleteFunc(slices.Clone(in.Instances), func(i Instance) bool { return stageOf(next.Stages, i.Place) != at })
 	soak := soakOf(in.Settings, stage.Name)
 	isReleased := mayBegin(next, following, in.Settings)

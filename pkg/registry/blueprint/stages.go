@@ -72,19 +72,19 @@ func (w *write) checkStages(ctx context.Context, blueprint *v1alpha1.ResourceGra
 	return nil
 }
 
-// stagesOf says who would be in which stage with the blueprint of a dry run. It is empty if the instances can't be read.
-func (w *write) stagesOf(ctx context.Context, answer *unstructured.Unstructured) []v1alpha1.StageStatus {
+// stagesOf says who would be in which stage with the blueprint of a dry run. It is empty for an API that is not served yet.
+func (w *write) stagesOf(ctx context.Context, answer *unstructured.Unstructured) ([]v1alpha1.StageStatus, error) {
 	blueprint, err := decode(answer)
 	if err != nil || !hasStages(blueprint) {
-		return nil
+		return nil, err
 	}
 	served, isServed := w.Catalog.Lookup(exportOf(blueprint))
 	if !isServed || served.Blueprint() != blueprint.Name {
-		return nil
+		return nil, nil
 	}
 	stored, err := served.Records.List(ctx)
 	if err != nil {
-		return nil
+		return nil, registry.Unavailable("krop can't read which instances are in which stage", err)
 	}
 	var instances []rollout.Instance
 	for i := range stored {
@@ -92,5 +92,5 @@ func (w *write) stagesOf(ctx context.Context, answer *unstructured.Unstructured)
 			instances = append(instances, rollout.Instance{Place: served.Programs.PlaceOf(rollout.RootOf(&stored[i]))})
 		}
 	}
-	return rollout.Divide(blueprint.Spec.Rollout, instances)
+	return rollout.Divide(blueprint.Spec.Rollout, instances), nil
 }

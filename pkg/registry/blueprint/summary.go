@@ -170,7 +170,10 @@ func (w *write) withChanges(ctx context.Context, answer *unstructured.Unstructur
 	if w.changes == nil {
 		w.changes = &v1alpha1.BlueprintChanges{} // it is new, or its graph stays as it is
 	}
-	w.changes.Stages = w.stagesOf(ctx, answer)
+	var err error
+	if w.changes.Stages, err = w.stagesOf(ctx, answer); err != nil {
+		return nil, err
+	}
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(w.changes)
 	if err != nil {
 		return nil, err
