@@ -20,7 +20,9 @@ type fleetQuery struct {
 	selectors metav1.ListOptions
 	// namespace is empty for all.
 	namespace string
-	withKept  bool
+	// allNamespaces overrides namespace, as in kubectl.
+	allNamespaces bool
+	withKept      bool
 }
 
 func newInstancesCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
@@ -53,7 +55,7 @@ You need get and list on apiexports/content. For the second table, you also need
 	own.StringVarP(&query.selectors.LabelSelector, "selector", "l", "", "List only the instances whose labels match, as in kubectl get.")
 	own.StringVar(&query.selectors.FieldSelector, "field-selector", "", "List only the instances whose fields match, such as metadata.name=shop.")
 	own.StringVarP(&query.namespace, "namespace", "n", "", "List only what belongs to this namespace of any workspace; all namespaces if empty.")
-	own.BoolP("all-namespaces", "A", false, "Accepted as in kubectl get. All namespaces are the default.")
+	own.BoolVarP(&query.allNamespaces, "all-namespaces", "A", false, "Accepted as in kubectl get. All namespaces are the default.")
 	own.BoolVar(&query.withKept, "kept", true, "Also list orphans and released data, unless there is a selector.")
 	output.addFlags(own)
 	describe(command, own, kubectl)

@@ -9,10 +9,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/kcp-dev/logicalcluster/v3"
 	"github.com/spf13/pflag"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
@@ -99,6 +102,10 @@ releasedchild.krop.opendefense.cloud/stores-2
 			query: fleetQuery{withKept: true, selectors: metav1.ListOptions{LabelSelector: "!tier"}},
 			flags: []string{"-ojsonpath={.kind}: {.items[*].kind}"}, want: "\nList: App App App",
 		},
+		"-A beside -n": {
+			query: fleetQuery{namespace: "other", allNamespaces: true},
+			flags: []string{"-ojsonpath={.items[*].metadata.namespace}"}, want: "\ndefault default prod",
+		},
 		"nothing": {query: fleetQuery{withKept: true, namespace: "other"}, want: "\nNo instances found.\n"},
 	} {
 		output, err := fleetOutputWith(c.flags...)
@@ -123,6 +130,30 @@ func TestMistypedFlagsOfInstancesAreRejectedBeforeAnythingIsRead(t *testing.T) {
 	for _, selectors := range []metav1.ListOptions{{LabelSelector: "a in"}, {FieldSelector: "metadata.name"}} {
 		if err := listFleet(t.Context(), &fleetQuery{selectors: selectors}, newFleetOutput(), nil, streams{}); err == nil {
 			t.Errorf("%+v is accepted", selectors)
+		}
+	}
+}
+
+func TestInstancesOfAnUnboundAPIAreNeverLeftOutInSilence(t *testing.T) {
+	unbound := apierrors.NewNotFound(schema.GroupResource{Resource: "apps"}, "")
+	for name, c := range map[string]struct {
+		query          fleetQuery
+		instances      int64
+		err            error
+		hasNote, fails bool
+	}{
+		"their Orphans are listed": {query: fleetQuery{withKept: true}, instances: 2, err: unbound},
+		"without records":          {instances: 2, err: unbound, hasNote: true},
+		"with a selector":          {query: fleetQuery{withKept: true, selectors: metav1.ListOptions{LabelSelector: "a"}}, instances: 2, err: unbound, hasNote: true},
+		"there are none":           {err: unbound},
+		"they were read":           {instances: 2},
+		"krop is down":             {err: apierrors.NewServiceUnavailable("down"), fails: true},
+	} {
+		found, blueprint := &fleet{}, &v1alpha1.ResourceGraphDefinition{}
+		blueprint.Status.Instances = c.instances
+		err := c.query.explainInstances(found, blueprint, c.err)
+		if (err != nil) != c.fails || (len(found.notes) > 0) != c.hasNote {
+			t.Errorf("%s: got %q, %v", name, found.notes, err)
 		}
 	}
 }

@@ -31,7 +31,7 @@ var keptResources = []string{"orphans", "releasedchildren"}
 type fleet struct {
 	instances []unstructured.Unstructured
 	kept      []keptRecord
-	// notes say what the user may not read.
+	// notes say what is left out, and why.
 	notes []string
 }
 
@@ -52,24 +52,14 @@ func (q *fleetQuery) read(ctx context.Context, args []string) (found fleet, unre
 	paths := kcp.ConsumerPaths{}
 	for _, blueprint := range all {
 		instances, err := q.instancesOf(ctx, blueprint, paths)
-		if err != nil {
-			unread = errors.Join(unread, fmt.Errorf("rgd/%s: %w", blueprint.Name, err))
-		}
 		found.instances = append(found.instances, instances...)
+		unread = errors.Join(unread, q.explainInstances(&found, blueprint, err))
 	}
 	// These are read even if they are not listed: only they have the paths of workspaces without a binding.
 	for _, resource := range keptResources {
 		records, err := q.recordsOf(ctx, resource)
 		found.kept = append(found.kept, records...)
-		switch {
-		case err == nil, !q.listsKept():
-		case apierrors.IsForbidden(err):
-			found.notes = append(found.notes, fmt.Sprintf("not listed: %s, since you may not list them", resource))
-		case plane.IsNotServed(err):
-			found.notes = append(found.notes, fmt.Sprintf("not listed: %s, since the administrator has to run krop bootstrap again", resource))
-		default:
-			unread = errors.Join(unread, fmt.Errorf("%s: %w", resource, err))
-		}
+		unread = errors.Join(unread, q.explainRecords(&found, resource, err))
 	}
 	found.name(paths)
 	var onlyOf string
@@ -78,6 +68,36 @@ func (q *fleetQuery) read(ctx context.Context, args []string) (found fleet, unre
 	}
 	q.narrow(&found, onlyOf)
 	return found, unread
+}
+
+// explainInstances takes the error of a list of instances. It adds a note, or returns what the command fails with.
+func (q *fleetQuery) explainInstances(found *fleet, blueprint *v1alpha1.ResourceGraphDefinition, err error) error {
+	if err == nil {
+		return nil
+	}
+	if !apierrors.IsNotFound(err) {
+		return fmt.Errorf("rgd/%s: %w", blueprint.Name, err)
+	}
+	// kcp serves no list of an API that no workspace binds. Each instance that is left has an Orphan, which stands for it.
+	if left := int(blueprint.Status.Instances); left > 0 && !q.listsKept() {
+		found.notes = append(found.notes, fmt.Sprintf("not listed: %s of rgd/%s, since no workspace binds its API; see krop orphans",
+			v1alpha1.Count(left, "instance"), blueprint.Name))
+	}
+	return nil
+}
+
+// explainRecords is explainInstances for a list of records.
+func (q *fleetQuery) explainRecords(found *fleet, resource string, err error) error {
+	switch {
+	case err == nil, !q.listsKept():
+	case apierrors.IsForbidden(err):
+		found.notes = append(found.notes, fmt.Sprintf("not listed: %s, since you may not list them", resource))
+	case plane.IsNotServed(err):
+		found.notes = append(found.notes, fmt.Sprintf("not listed: %s, since the administrator has to run krop bootstrap again", resource))
+	default:
+		return fmt.Errorf("%s: %w", resource, err)
+	}
+	return nil
 }
 
 // listsKept is false with a selector, since a record has neither the labels nor the fields of its instance.
@@ -120,9 +140,6 @@ func (q *fleetQuery) instancesOf(ctx context.Context, blueprint *v1alpha1.Resour
 		return nil, err
 	}
 	instances, err := listInPages(ctx, content, q.selectors)
-	if apierrors.IsNotFound(err) { // no workspace binds it, so each of its instances has an Orphan
-		return nil, nil
-	}
 	if len(instances) > 0 {
 		maps.Copy(paths, kcp.ConsumerPathsOf(ctx, config, blueprint))
 	}
@@ -187,16 +204,26 @@ func consumerPathOf(object *unstructured.Unstructured) string {
 
 // narrow removes what was not asked for, and the Orphans of instances that are listed themselves. blueprint is empty for all.
 func (q *fleetQuery) narrow(found *fleet, blueprint string) {
-	isElsewhere := func(namespace string) bool { return q.namespace != "" && namespace != q.namespace }
-	found.instances = slices.DeleteFunc(found.instances, func(instance unstructured.Unstructured) bool { return isElsewhere(instance.GetNamespace()) })
+	found.instances = slices.DeleteFunc(found.instances, func(instance unstructured.Unstructured) bool {
+		return !q.coversNamespace(instance.GetNamespace())
+	})
+	if !q.listsKept() {
+		found.kept = nil
+		return
+	}
 	listed := sets.New[types.UID]()
 	for _, instance := range found.instances {
 		listed.Insert(instance.GetUID())
 	}
 	found.kept = slices.DeleteFunc(found.kept, func(record keptRecord) bool {
 		spec := record.spec
-		isOfOther := blueprint != "" && spec.Blueprint != blueprint
-		isListed := spec.Child == nil && listed.Has(spec.Instance.UID)
-		return !q.listsKept() || isOfOther || isListed || isElsewhere(spec.Instance.Namespace)
+		isOfOtherBlueprint := blueprint != "" && spec.Blueprint != blueprint
+		isOfOtherNamespace := !q.coversNamespace(spec.Instance.Namespace)
+		isListedAsInstance := spec.Child == nil && listed.Has(spec.Instance.UID)
+		return isOfOtherBlueprint || isOfOtherNamespace || isListedAsInstance
 	})
+}
+
+func (q *fleetQuery) coversNamespace(namespace string) bool {
+	return q.allNamespaces || q.namespace == "" || q.namespace == namespace
 }
