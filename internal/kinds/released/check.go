@@ -79,10 +79,12 @@ func (c *checker) isObsolete(ctx context.Context, spec v1alpha1.ReleasedChildSpe
 
 // isTakenBack gives the record's own instance the time to release the object, since the record is written first.
 func isTakenBack(live *unstructured.Unstructured, spec v1alpha1.ReleasedChildSpec, age time.Duration) bool {
-	if live.GetLabels()[v1alpha1.LabelInstanceUID] == string(spec.Instance.UID) {
-		return age > releaseTime
+	holder, isNamed := live.GetLabels()[v1alpha1.LabelInstanceUID]
+	if isNamed && holder != string(spec.Instance.UID) {
+		return true
 	}
-	return engine.Marked(live)
+	// A child that has only lost that label is still its instance's.
+	return engine.Marked(live) && age > releaseTime
 }
 
 // goesWithProvider says whether a read has failed as it does once the provider's workspace and its Hosts are gone.

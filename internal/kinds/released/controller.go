@@ -89,18 +89,22 @@ func keyOf(export v1alpha1.ExportKey, child types.UID) kinds.Key {
 	return kinds.Key{Cluster: export.Cluster, Name: deletion.OrphanName(export, child)}
 }
 
+// index replaces an earlier owner: another consumer may have adopted the object, and released it again.
 func (c *Controller) index(name string, of owner) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	if _, isKnown := c.owners[name]; !isKnown {
-		c.owners[name] = of
-		c.counts[of]++
-	}
+	c.unindexLocked(name)
+	c.owners[name] = of
+	c.counts[of]++
 }
 
 func (c *Controller) unindex(name string) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
+	c.unindexLocked(name)
+}
+
+func (c *Controller) unindexLocked(name string) {
 	of, isKnown := c.owners[name]
 	if !isKnown {
 		return

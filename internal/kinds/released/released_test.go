@@ -251,3 +251,25 @@ func TestAConsumerWithTooManyRecordsReleasesDataWithoutOne(t *testing.T) {
 		t.Error("its neighbour has got none")
 	}
 }
+
+func TestAChildThatHasLostALabelKeepsItsRecordUntilItIsReleased(t *testing.T) {
+	disk := diskOf("first")
+	disk.SetLabels(map[string]string{v1alpha1.LabelConsumerCluster: "team"})
+	spec := v1alpha1.ReleasedChildSpec{Instance: v1alpha1.FormerInstance{Cluster: "team", UID: "first"}}
+	for age, want := range map[time.Duration]bool{0: false, releaseTime + time.Second: true} {
+		if got := isTakenBack(disk, spec, age); got != want {
+			t.Errorf("after %s, it is taken back: %t", age, got)
+		}
+	}
+}
+
+func TestARewrittenRecordCountsForItsLastConsumer(t *testing.T) {
+	c := New(Config{Runtime: &kinds.Runtime{}})
+	first, last := owner{provider: "provider", consumer: "first"}, owner{provider: "provider", consumer: "last"}
+	for _, of := range []owner{first, last, last} {
+		c.index("disk", of)
+	}
+	if c.count(first) != 0 || c.count(last) != 1 {
+		t.Errorf("the first has %d records, and the last %d", c.count(first), c.count(last))
+	}
+}
