@@ -151,7 +151,7 @@ func (o bindOptions) confirmation(ctx context.Context, in io.Reader, notes io.Wr
 
 func confirmClaims(ctx context.Context, answers *bufio.Reader, notes io.Writer, step offerings.Step) bool {
 	defer progress.Pause(ctx)()
-	if ctx.Err() != nil || listClaims(notes, notes, step, false) != nil {
+	if ctx.Err() != nil || listClaims(notes, notes, step) != nil {
 		return false
 	}
 	fmt.Fprintf(notes, "Bind %s and accept its claims? [y/N] ", step.Export)

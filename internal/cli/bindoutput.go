@@ -33,15 +33,8 @@ func (b *bindOutput) apply(ctx context.Context, client *offerings.Client, plan *
 	if *b.print.OutputFormat != "" { // scripts expect only the binding that they have named
 		ofNeeds.out, ofNeeds.print = b.notes, genericclioptions.NewPrintFlags("")
 	}
-	isTold := false
-	for _, step := range plan.Steps {
-		if step.NeedsConfirmation && b.asks() {
-			continue // listed with the question
-		}
-		if err := listClaims(ofNeeds.out, b.notes, step, isTold && !step.NeedsConfirmation); err != nil {
-			return err
-		}
-		isTold = isTold || showsInstances(step)
+	if err := b.listPlan(ofNeeds.out, plan); err != nil {
+		return err
 	}
 	err := client.Apply(ctx, plan, func(step offerings.Step, stored offerings.Stored) error {
 		to := b
@@ -59,58 +52,21 @@ func (b *bindOutput) apply(ctx context.Context, client *offerings.Client, plan *
 	return err
 }
 
-// listClaims shows the claims, and the answer to each. Scripts read the table, so the objects that they cover are no column of it.
-// isTold says that the user has just read what this provider can see.
-func listClaims(out, notes io.Writer, step offerings.Step, isTold bool) error {
-	switch {
-	case step.NeedsConfirmation:
-		fmt.Fprintf(out, "%s needs %s, of another provider.\n", step.NeededBy, step.Export)
-	case step.NeededBy != "":
-		fmt.Fprintf(out, "%s needs %s.\n", step.NeededBy, step.Export)
-	}
-	if len(step.Claims) == 0 {
-		return nil
-	}
-	fmt.Fprintf(out, "%s may do this in your workspace:\n\n", step.Export)
-	table := printers.GetNewTabWriter(out)
-	fmt.Fprintln(table, "RESOURCE\tVERBS\tANSWER")
-	for _, claim := range step.Claims {
-		answer := "Accepted"
-		if claim.Rejected {
-			answer = "Rejected"
+// listPlan lists the claims of the provider's own APIs together, and those of each other provider's API apart.
+func (b *bindOutput) listPlan(out io.Writer, plan *offerings.Plan) error {
+	var own []offerings.Step
+	for _, step := range plan.Steps {
+		switch {
+		case !step.NeedsConfirmation:
+			own = append(own, step)
+		case b.asks(): // listed with the question
+		default:
+			if err := listClaims(out, b.notes, step); err != nil {
+				return err
+			}
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\n", plainLine(claim.Resource), plainLine(strings.ReplaceAll(strings.Join(claim.Verbs, ", "), "*", "all")), answer)
 	}
-	if err := table.Flush(); err != nil {
-		return err
-	}
-	if showsInstances(step) && !isTold {
-		fmt.Fprintln(out, "\nThe provider, and any functions that it calls, can see your instances, their children, and what they read.")
-	}
-	announceDefault(out, step)
-	_, err := fmt.Fprintln(out)
-	if scopes := step.Scopes(); scopes != "" {
-		fmt.Fprintln(notes, scopes)
-	}
-	return err
-}
-
-// showsInstances holds for every API of a provider with claims: it can add functions to a blueprint without asking again.
-func showsInstances(step offerings.Step) bool {
-	return len(step.Claims) > 0 && schema.ParseGroupResource(step.Name().Name).Group != v1alpha1.GroupVersion.Group
-}
-
-// announceDefault tells of the instance that uses the claims without an order.
-func announceDefault(out io.Writer, step offerings.Step) {
-	if step.DefaultInstance == "" {
-		return
-	}
-	fmt.Fprintf(out, "krop creates %s in your workspace by itself, within these claims. You can edit it, but it only goes with the binding.\n", plainLine(step.DefaultInstance))
-	if slices.ContainsFunc(step.Claims, func(claim offerings.Claim) bool {
-		return !claim.Rejected && strings.HasSuffix(claim.Resource, "rolebindings.rbac.authorization.k8s.io")
-	}) {
-		fmt.Fprintln(out, "With the claim on role bindings, it can grant anybody any right there.")
-	}
+	return listClaims(out, b.notes, own...)
 }
 
 // show prints an object, or its name and what was done.
