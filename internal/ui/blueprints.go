@@ -51,8 +51,13 @@ type blueprintDetails struct {
 	Revisions  []revision         `json:"revisions"`
 
 	NotReady *v1alpha1.NotReadyInstances `json:"notReady,omitempty"`
-	// Stages are status.rollout.stages.
-	Stages []v1alpha1.StageStatus `json:"stages,omitempty"`
+	Stages   []shownStage                `json:"stages,omitempty"`
+}
+
+// shownStage is a stage of the rollout.
+type shownStage struct {
+	v1alpha1.StageStatus
+	Mark mark `json:"mark"`
 }
 
 // blueprintNode is a resource of a blueprint.
@@ -139,9 +144,6 @@ func (s *Server) blueprint(r *http.Request, f *follower) (func(context.Context) 
 		if err != nil {
 			return nil, err
 		}
-		if state := blueprint.Status.Rollout; state != nil {
-			out.Stages = state.Stages
-		}
 		paths := s.pathsOf(ctx, knownPaths, func() *v1alpha1.ResourceGraphDefinition { return blueprint })
 		paths.inMarks(out.Blueprint.Marks)
 		paths.inConditions(out.Conditions)
@@ -186,6 +188,11 @@ func draw(blueprint *v1alpha1.ResourceGraphDefinition) (*blueprintDetails, error
 			ID: node.ID, Plane: node.Plane, Host: node.Host, APIVersion: node.APIVersion, Kind: node.Kind, Name: node.Name, External: node.External,
 			Collection: len(resource.ForEach) > 0, Conditional: len(resource.IncludeWhen) > 0, Produced: resource.Produced != nil, YAML: string(text),
 		})
+	}
+	if rollout := blueprint.Status.Rollout; rollout != nil {
+		for _, stage := range rollout.Stages {
+			out.Stages = append(out.Stages, shownStage{StageStatus: stage, Mark: stageMark(stage.State)})
+		}
 	}
 	if pipeline := blueprint.Spec.Pipeline; pipeline != nil {
 		for _, step := range pipeline.Steps {

@@ -88,10 +88,34 @@ func rolloutMarks(rollout *v1alpha1.RolloutStatus) []mark {
 	default: // it is paused or waits, which is neither a failure nor progress
 		marks = append(marks, mark{graph.Ignored, text, rollout.Message})
 	}
+	for _, stage := range rollout.Stages {
+		// An empty stage can't try anything, which matters only while the rollout waits for that.
+		matters := stage.Instances > 0 || rollout.State == v1alpha1.RolloutWaiting
+		if stage.State == v1alpha1.StageUntried && matters {
+			found := stageMark(stage.State)
+			found.Text = "Stage " + stage.Name + " untried"
+			marks = append(marks, found)
+		}
+	}
 	if failed := rollout.FailedConsumers; len(failed) > 0 {
 		marks = append(marks, mark{graph.Unhealthy, "Rollout failed for " + v1alpha1.Count(len(failed), "consumer"), failed[0].Message})
 	}
 	return marks
+}
+
+func stageMark(state v1alpha1.StageState) mark {
+	switch state {
+	case v1alpha1.StageComplete:
+		return mark{graph.Healthy, string(state), ""}
+	case v1alpha1.StageProgressing:
+		return mark{graph.Progressing, string(state), ""}
+	case v1alpha1.StageUntried: // somebody has to check the revision in the place of the stage
+		return mark{graph.Progressing, string(state), "no instance of this stage has shown that the revision works"}
+	case v1alpha1.StageNeedsApproval:
+		return mark{graph.Ignored, "Needs approval", ""}
+	default: // a wait or a soak is neither a failure nor progress
+		return mark{graph.Ignored, string(cmp.Or(state, v1alpha1.StagePending)), ""}
+	}
 }
 
 // fleetMarks are about a blueprint's instances.

@@ -43,6 +43,10 @@ func TestABlueprintIsOnlyGreenIfNothingElseIsTrue(t *testing.T) {
 		ready("rollout: {state: Paused}, notReady: {count: 2}"):                "progressing 2 instances not ready, ignored Rollout paused",
 		ready("notReady: {count: 1, instances: [{reason: Recreated}]}"):        "unhealthy 1 instance not ready",
 
+		ready("rollout: {state: Waiting, stages: [{name: test, state: Untried}]}"):                "progressing Stage test untried, ignored Rollout waiting",
+		ready("rollout: {state: Complete, stages: [{name: last, state: Untried, instances: 1}]}"): "progressing Stage last untried",
+		ready("rollout: {state: Complete, stages: [{name: last, state: Untried}]}"):               "healthy Ready",
+
 		beside(`{type: Reconciling, status: "False"}`):                        "healthy Ready",
 		beside(`{type: HostsReady, status: "False"}`):                         "unhealthy HostsReady=False",
 		beside(`{type: InstancesHealthy, status: "False"}`):                   "unhealthy Instances have failed",
@@ -64,5 +68,18 @@ func TestAnOperationIsOnlyGreenIfNothingElseIsTrue(t *testing.T) {
 		beside(`{type: Overdue, status: "True"}`):    "unhealthy Overdue",
 
 		"spec: {suspend: true}, " + beside(`{type: Failing, status: "True"}`): "unhealthy Failing, ignored Suspended",
+	})
+}
+
+func TestAnUntriedStageIsNotGrey(t *testing.T) {
+	t.Parallel()
+	marksOf := func(stage *v1alpha1.StageStatus) []mark { return []mark{stageMark(stage.State)} }
+	wantMarks(t, marksOf, map[string]string{
+		"state: Untried":       "progressing Untried",
+		"state: Progressing":   "progressing Progressing",
+		"state: Complete":      "healthy Complete",
+		"state: NeedsApproval": "ignored Needs approval",
+		"state: Soaking":       "ignored Soaking",
+		"":                     "ignored Pending",
 	})
 }

@@ -33,12 +33,18 @@ func (s *Server) pathsOf(ctx context.Context, known kcp.ConsumerPaths, find func
 // pathsOfOperation is for the consumers whose instances an operation runs for.
 func (s *Server) pathsOfOperation(ctx context.Context, known kcp.ConsumerPaths, name string) workspacePaths {
 	return s.pathsOf(ctx, known, func() *v1alpha1.ResourceGraphDefinition {
-		operation := readable[v1alpha1.Operation](ctx, s.named(operationResource, name))
-		if operation == nil || operation.Spec.For == nil {
-			return nil
-		}
-		return readable[v1alpha1.ResourceGraphDefinition](ctx, s.named(blueprintResource, operation.Spec.For.Blueprint))
+		_, blueprint := s.targetOf(ctx, name)
+		return blueprint
 	})
+}
+
+// targetOf says which instances an operation is for. The blueprint is nil if there is none, or if either can't be read.
+func (s *Server) targetOf(ctx context.Context, name string) (*metav1.LabelSelector, *v1alpha1.ResourceGraphDefinition) {
+	operation := readable[v1alpha1.Operation](ctx, s.named(operationResource, name))
+	if operation == nil || operation.Spec.For == nil {
+		return nil, nil
+	}
+	return operation.Spec.For.Selector, readable[v1alpha1.ResourceGraphDefinition](ctx, s.named(blueprintResource, operation.Spec.For.Blueprint))
 }
 
 // readable is nil if the object can't be read.
@@ -96,7 +102,14 @@ func (p workspacePaths) inMarks(marks []mark) {
 func (p workspacePaths) inRun(run *runSummary) {
 	run.Message = p.in(run.Message)
 	if run.Subject != nil {
-		run.Subject.Cluster = p.of(run.Subject.Cluster)
+		p.inObject(run.Subject)
+	}
+}
+
+// inObject keeps the path that a run has stored, which outlasts the workspace's bindings and needs no right to read them.
+func (p workspacePaths) inObject(object *v1alpha1.RunObject) {
+	if object.Workspace == "" {
+		object.Workspace = p.of(object.Cluster)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
@@ -34,5 +35,21 @@ func TestMessagesNameWorkspacesByPathAndLeaveOtherNames(t *testing.T) {
 	}
 	if loads != 2 {
 		t.Errorf("the paths were read %d times, want once for each workspace", loads)
+	}
+}
+
+func TestARunKeepsThePathOfAWorkspaceThatHasLeft(t *testing.T) {
+	t.Parallel()
+	paths := workspacePaths{known: kcp.ConsumerPaths{"bound": logicalcluster.NewPath("root:bound")}, load: func() {}}
+	for subject, want := range map[v1alpha1.RunObject]string{
+		{Cluster: "left", Workspace: "root:left"}: "root:left",
+		{Cluster: "bound"}:                        "root:bound",
+		{Cluster: "unknown"}:                      "unknown",
+		{Name: "watched"}:                         "",
+	} {
+		paths.inRun(&runSummary{Subject: &subject})
+		if subject.Workspace != want {
+			t.Errorf("got %+v, want the workspace %q", subject, want)
+		}
 	}
 }

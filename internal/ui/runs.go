@@ -44,6 +44,8 @@ type runDetails struct {
 	Writes    []v1alpha1.RunWrite  `json:"writes,omitempty"`
 	// Parts are the runs for single instances, those that have failed first.
 	Parts []runSummary `json:"parts"`
+	// Skipped is nil unless the run has finished, and has instances without a part.
+	Skipped *skippedInstances `json:"skipped,omitempty"`
 }
 
 type stepOutput struct {
@@ -60,6 +62,7 @@ func (s *Server) run(r *http.Request, f *follower) (func(context.Context) (any, 
 	runs := f.follow(nil, s.named(runResource, name))
 	parts := s.followRuns(f, v1alpha1.LabelParentRun+"="+name)
 	knownPaths := kcp.ConsumerPaths{}
+	selection := &selection{server: s, follower: f}
 	return func(ctx context.Context) (any, error) {
 		run, problem := only[v1alpha1.OperationRun](ctx, runs, "run", name)
 		if run == nil {
@@ -73,6 +76,10 @@ func (s *Server) run(r *http.Request, f *follower) (func(context.Context) (any, 
 		paths.inRun(&out.Run)
 		out.Parts, err = summarizeRuns(ctx, parts, paths)
 		slices.SortStableFunc(out.Parts, func(a, b runSummary) int { return cmp.Compare(urgency(b.State), urgency(a.State)) })
+		if err == nil { // otherwise parts may be missing
+			out.Skipped = skippedBy(out.Run, out.Parts, func() []*unstructured.Unstructured { return selection.instances(ctx, run.Spec.Operation) })
+			paths.inSkipped(out.Skipped)
+		}
 		return out, cmp.Or(problem, err)
 	}, nil
 }

@@ -157,7 +157,7 @@ export interface BlueprintDetails {
 
 export interface Stage {
   name: string
-  state: string
+  mark: Mark
   instances?: number
   workspaces?: string[]
   completedRevision?: number
@@ -200,13 +200,21 @@ export interface OperationDetails {
   runs: Run[]
 }
 
+export interface RunObject {
+  /** The path of the workspace, or else its id. */
+  workspace?: string
+  namespace?: string
+  name: string
+  uid?: string
+}
+
 export interface Run {
   name: string
   trigger: string
   time: string
   dryRun?: boolean
   /** The instance, or else the watched object. */
-  subject?: { cluster?: string; namespace?: string; name: string }
+  subject?: RunObject
   state: RunState
   message?: string
   attempts?: number
@@ -240,6 +248,13 @@ export interface RunDetails {
   writes?: RunWrite[]
   /** The runs for single instances. */
   parts: Run[]
+  skipped?: SkippedInstances
+}
+
+/** Those without a run of their own. The list lacks those that can't be named any more. */
+export interface SkippedInstances {
+  count: number
+  instances?: RunObject[]
 }
 
 /** An instance's own values. Spec and status are YAML. */

@@ -1,6 +1,6 @@
 import { matches, useKept } from './filter'
 import { useLive } from './live'
-import type { Health, Run as Summary, RunDetails, RunResult, RunState, RunWrite } from './model'
+import type { Health, Run as Summary, RunDetails, RunObject, RunResult, RunState, RunWrite, SkippedInstances } from './model'
 import { Badge, Filter, Notice, Yaml } from './parts'
 import { Blank, ProblemAlert } from './problem'
 import { operationLink, runLink } from './route'
@@ -35,8 +35,10 @@ function State({ run }: { run: Summary }) {
 /** What a run is for: one object, as krop run prints it, or how far it is with all instances. */
 function scope({ subject, instances }: Summary): string {
   if (instances) return `${instances.succeeded} succeeded, ${instances.failed} failed, ${instances.skipped} skipped of ${instances.total}`
-  return [subject?.cluster, subject?.namespace, subject?.name].filter(Boolean).join('/')
+  return subject ? fullName(subject) : ''
 }
+
+const fullName = ({ workspace, namespace, name }: RunObject) => [workspace, namespace, name].filter(Boolean).join('/')
 
 export function Runs({ runs, filter }: { runs: Summary[]; filter: string }) {
   const shown = runs.filter((run) => matches(filter, run.name, run.state, scope(run), run.message))
@@ -57,7 +59,33 @@ export function Runs({ runs, filter }: { runs: Summary[]; filter: string }) {
           ))}
         </tbody>
       </table>
-      {shown.length > MOST_ROWS && <Notice>{shown.length - MOST_ROWS} more. Use the filter to find them.</Notice>}
+      <More found={shown.length} />
+    </>
+  )
+}
+
+function More({ found }: { found: number }) {
+  return found > MOST_ROWS ? <Notice>{found - MOST_ROWS} more. Use the filter to find them.</Notice> : null
+}
+
+function Skipped({ skipped: { count, instances = [] }, filter }: { skipped: SkippedInstances; filter: string }) {
+  const shown = instances.filter((instance) => matches(filter, 'Skipped', fullName(instance)))
+  const unnamed = count - instances.length
+  return (
+    <>
+      {shown.length > 0 && (
+        <table class="list rows" aria-label="Skipped instances">
+          <thead><tr><th>Name</th><th>Workspace</th><th>Namespace</th></tr></thead>
+          <tbody>
+            {shown.slice(0, MOST_ROWS).map(({ uid, name, workspace, namespace }) => (
+              <tr key={uid}><td>{name}</td><td>{workspace}</td><td class="muted">{namespace}</td></tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      <More found={shown.length} />
+      {instances.length > 0 && <Notice>The Operation selects these instances now. They are older than this run, and have no run of their own in it.</Notice>}
+      {unnamed > 0 && <Notice>{`${unnamed} of ${count} cannot be named. Instances, labels or runs have changed since, or you may not read the instances.`}</Notice>}
     </>
   )
 }
@@ -66,8 +94,7 @@ export function Run({ name }: { name: string }) {
   const { value, problem } = useLive<RunDetails>(`run?name=${encodeURIComponent(name)}`)
   const [filter, setFilter] = useKept('filter')
   if (!value) return <Blank what={name} problem={problem} />
-  const { run, operation, parent, parts, writes, results, outputs } = value
-  const unlisted = (run.instances?.skipped ?? 0) - parts.filter(({ state }) => state === 'Skipped' || state === 'Cancelled').length
+  const { run, operation, parent, parts, skipped, writes, results, outputs } = value
   return (
     <main class="run">
       <header class="bar">
@@ -76,13 +103,13 @@ export function Run({ name }: { name: string }) {
         <span class="muted">{scope(run)}</span>
         <a href={operationLink(operation)}>Operation {operation}</a>
         {parent && <a href={runLink(parent)}>All instances</a>}
-        {parts.length > 0 && <Filter value={filter} onChange={setFilter} />}
+        {(parts.length > 0 || skipped?.instances) && <Filter value={filter} onChange={setFilter} />}
         {run.message && <p class="why">{run.message}</p>}
       </header>
       <ProblemAlert problem={problem} />
       <Times run={run} />
       {parts.length > 0 && <Runs runs={parts} filter={filter} />}
-      {unlisted > 0 && !problem && <Notice>{`Skipped without a run of their own, and so not listed: ${unlisted}.`}</Notice>}
+      {skipped && <section><h2>Skipped instances</h2><Skipped skipped={skipped} filter={filter} /></section>}
       {writes && <section><h2>Writes</h2><Writes writes={writes} dryRun={run.dryRun} /></section>}
       {results && <section><h2>Messages</h2><Results results={results} /></section>}
       {outputs?.map(({ step, yaml }) => <section key={step}><h2>Output of step {step}</h2><Yaml text={yaml} /></section>)}

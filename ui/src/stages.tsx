@@ -1,14 +1,5 @@
-import type { Health, Stage } from './model'
-import { Badge } from './parts'
-
-/** A soak or an approval is neither a failure nor progress. */
-const STATES: Record<string, [Health, string] | undefined> = {
-  Pending: ['ignored', 'Pending'],
-  Progressing: ['progressing', 'Progressing'],
-  Soaking: ['ignored', 'Soaking'],
-  NeedsApproval: ['ignored', 'Needs approval'],
-  Complete: ['healthy', 'Complete'],
-}
+import type { Stage } from './model'
+import { Marks } from './parts'
 
 /** The status names no more workspaces of a stage. */
 const MOST_WORKSPACES = 10
@@ -18,14 +9,13 @@ export function Stages({ stages }: { stages: Stage[] }) {
   return (
     <table class="list stages" aria-label="Stages">
       <thead><tr><th>Stage</th><th>State</th><th>Instances</th></tr></thead>
-      {stages.map(({ name, state, instances = 0, workspaces = [], completedRevision }) => {
-        const [health, text] = STATES[state] ?? ['ignored', state]
+      {stages.map(({ name, mark, instances = 0, workspaces = [], completedRevision }) => {
         const mayHaveMore = workspaces.length >= MOST_WORKSPACES && instances > workspaces.length
         return (
           <tbody key={name}>
             <tr>
               <td><b>{name}</b></td>
-              <td><Badge health={health} text={text} /></td>
+              <td><Marks marks={[mark]} /></td>
               <td>{instances}</td>
             </tr>
             <tr class="hint">
