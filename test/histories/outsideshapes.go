@@ -66,5 +66,5 @@ var longerOutsideHistories = []string{
 	"unlist,rename", "rename-slowly,stranger,unlist,rollback", "unlist,enlarge,rollback", "upgrade,enlarge@1+,rollback",
 	"shared-stranger,delete,apply", "shared-staging,delete-staging,staging", "rename-allowed@5+,unlist",
 	"shared-staging,delete-staging,purge,switch", "shared-staging,delete-staging,delete,purge",
-	"shared-staging,delete,rename-slowly,apply", "rename-allowed@1+,rollback@1+,rollback",
+	"shared-staging,delete,rename-slowly,apply", "rename-allowed@1+,rollback@1+,rollback", "enlarge,rollback@1+,unlist@1+,enlarge-slowly",
 }

@@ -81,8 +81,8 @@ func (p *preview) renaming(ctx context.Context, result *compose.Result, of candi
 		if rename == nil || fate.AllowsNames(row, rename.Hash) {
 			continue
 		}
-		// An instance that refuses the same change already must not block a harmless edit.
-		if row.Reason == v1alpha1.ReasonDataNameChanged && unedited() != nil {
+		// The same change without the edit has another cause, even if the instance's status does not say so yet.
+		if unedited() != nil {
 			before := nameguard.RenameIn(of.origin.program, unedited().Plan, row.Key(), live)
 			if before != nil && before.Hash == rename.Hash {
 				continue
