@@ -31,7 +31,20 @@ func viewOf(all objects, edition judge.Edition) judge.View {
 		readStatus(&view, all, instance, false)
 	}
 	markDataOfOrphanedVaults(&view, all)
+	markDataOfFreeInstances(&view, all)
 	return view
+}
+
+// markDataOfFreeInstances includes a nested instance that no parent has taken back yet.
+func markDataOfFreeInstances(view *judge.View, all objects) {
+	for _, at := range all.keys(inStore, "") {
+		for _, row := range rowsOf(all[at].object) {
+			if data, isPlanted := view.Data[text(row, "uid")]; isPlanted && holdOf(all[at].object) == "" {
+				data.OfFreeInstance = true
+				view.Data[text(row, "uid")] = data
+			}
+		}
+	}
 }
 
 // markDataOfOrphanedVaults is for a nested instance that has outlived its parent. Its Orphan stands for its data too.
@@ -122,7 +135,6 @@ func readStatus(view *judge.View, all objects, instance *unstructured.Unstructur
 		}
 		if data, isPlanted := view.Data[text(row, "uid")]; isPlanted {
 			data.InUse, data.Orphan = !isOrphan, data.Orphan || isOrphan
-			data.OfFreeInstance = holdOf(instance) == ""
 			data.KeptByPolicy = v1alpha1.DeletionPolicy(text(row, "deletionPolicy")).Keeps()
 			view.Data[text(row, "uid")] = data
 		}
