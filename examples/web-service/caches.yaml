@@ -36,6 +36,7 @@ spec:
   defaultTarget: host
   resources:
   - id: credentials
+    holdsData: false # a new cache can have a new password
     generate:
       password: {}
     template:

@@ -85,6 +85,7 @@ spec:
   - id: cache
     target: consumer
     includeWhen: ["${schema.spec.cache.enabled}"]
+    holdsData: false
     expose: [logs]
     template:
       apiVersion: platform.example.org/v1alpha1

@@ -40,6 +40,9 @@ func (b *bindOutput) apply(ctx context.Context, client *offerings.Client, plan *
 		to := b
 		if step.NeededBy != "" {
 			to = &ofNeeds
+			if *b.print.OutputFormat != "" && b.dryRun != "none" {
+				fmt.Fprintf(b.notes, "Warning: the output lacks a binding that is needed too: run this command for %s as well\n", step.Export)
+			}
 		}
 		if err := to.show(stored.Binding, stored.Outcome); err != nil || !b.roles {
 			return err

@@ -64,7 +64,7 @@ func addPodFlags(flags *pflag.FlagSet, options *wire.AccessOptions) {
 func execIn(command *cobra.Command, instance exposing, options wire.AccessOptions) error {
 	hasTerminal := options.Stdin && term.IsTerminal(int(os.Stdin.Fd()))
 	if options.TTY && !hasTerminal {
-		fmt.Fprintln(command.ErrOrStderr(), "Warning: the command gets no terminal: that needs --stdin, and a terminal as input")
+		fmt.Fprintln(command.ErrOrStderr(), "Warning: the command gets no terminal: that needs both --stdin and a terminal as input")
 		options.TTY = false
 	}
 	ctx, cancel := context.WithCancel(command.Context())

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -11,7 +12,7 @@ import (
 
 // blueprint shows what an edit does to the instances of a blueprint.
 func (t *planText) blueprint(changes *v1alpha1.BlueprintChanges) {
-	if changes.Instances == 0 {
+	if changes.Instances == 0 && !slices.ContainsFunc(changes.Stages, func(stage v1alpha1.StageStatus) bool { return stage.Instances > 0 }) {
 		t.WriteString("\nThere are no instances that could change.\n")
 		return
 	}
@@ -42,7 +43,7 @@ func (t *planText) blueprint(changes *v1alpha1.BlueprintChanges) {
 }
 
 func (t *planText) example(of v1alpha1.InstanceChanges) {
-	fmt.Fprintf(t, "\n%s in workspace %s", path.Join(of.Namespace, of.Name), of.Workspace)
+	fmt.Fprintf(t, "\n%s in workspace %s", path.Join(of.Namespace, of.Name), cmp.Or(of.Path, of.Workspace))
 	switch {
 	case of.Message != "":
 		fmt.Fprintf(t, " can't get the new revision: %s\n", of.Message)

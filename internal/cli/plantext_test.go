@@ -81,3 +81,11 @@ func TestAPlanThatChangesNoChildHasNoTotal(t *testing.T) {
 		}
 	}
 }
+
+func TestAPlanShowsStagesAlsoWithoutANewRevision(t *testing.T) {
+	var text planText
+	text.blueprint(&v1alpha1.BlueprintChanges{Stages: []v1alpha1.StageStatus{{Name: "staging"}, {Name: "rest", Instances: 1, Workspaces: []string{"root:shop"}}}})
+	if want := "\nStage staging has 0 instances\nStage rest has 1 instance in root:shop\n"; text.String() != want {
+		t.Errorf("got %q", text.String())
+	}
+}

@@ -91,6 +91,21 @@ func Divide(spec *v1alpha1.Rollout, instances []Instance) (stages []v1alpha1.Sta
 	return stages
 }
 
+// Overtaking counts the instances that other settings would take from a stage that waits to one that has the rollout's revision.
+func Overtaking(status *v1alpha1.RolloutStatus, spec *v1alpha1.Rollout, instances []Instance) (count int) {
+	next := status.DeepCopy()
+	arrangeStages(next, Situation{Settings: spec})
+	if len(status.Stages) == 0 || len(next.Stages) == 0 {
+		return 0
+	}
+	for _, i := range instances {
+		if IsAhead(status.Stages[stageOf(status.Stages, i.Place)]) && !IsAhead(next.Stages[stageOf(next.Stages, i.Place)]) {
+			count++
+		}
+	}
+	return count
+}
+
 // In is the state of a rollout as if the stage of a place were all that the blueprint has. It is only Waiting if the rollout is on its way
 // to that stage. The result shares its lists with status.
 func In(status *v1alpha1.RolloutStatus, place Place) *v1alpha1.RolloutStatus {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -86,6 +87,10 @@ func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructur
 	}
 	if w.dryRun {
 		w.changes = sum.result()
+		for i, each := range w.changes.Examples {
+			path, _ := w.Consumers.PathOf(logicalcluster.Name(each.Workspace))
+			w.changes.Examples[i].Path = path.String()
+		}
 		w.changes.Awaiting, _, w.changes.Claims = w.Consumers.Awaited(edited.Export, claimscope.Needs(edited))
 	}
 	return w.checkData(ctx, after, sum)

@@ -2,12 +2,14 @@ package blueprint
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -90,6 +92,12 @@ func (w *write) stagesOf(ctx context.Context, answer *unstructured.Unstructured)
 	for i := range stored {
 		if stored[i].GetDeletionTimestamp() == nil {
 			instances = append(instances, rollout.Instance{Place: served.Programs.PlaceOf(rollout.RootOf(&stored[i]))})
+		}
+	}
+	if state := blueprint.Status.Rollout; state != nil && w.changes.Instances == 0 { // a new revision would begin at the first stage
+		if count := rollout.Overtaking(state, blueprint.Spec.Rollout, instances); count > 0 {
+			warning.AddWarning(ctx, "", fmt.Sprintf("spec.rollout.stages: the edit takes %s out of a stage that waits, and into one that already has revision %d",
+				v1alpha1.Count(count, "instance"), state.Revision))
 		}
 	}
 	return rollout.Divide(blueprint.Spec.Rollout, instances), nil

@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apiserver/pkg/registry/rest"
+	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -64,6 +66,23 @@ func TestABlueprintThatWaitsForAnApprovalIsReadyAndNotReconciling(t *testing.T) 
 	for _, absent := range []string{v1alpha1.ConditionReconciling, v1alpha1.ConditionStalled} {
 		if found := meta.FindStatusCondition(status.Conditions, absent); found != nil {
 			t.Errorf("got %+v", found)
+		}
+	}
+}
+
+func TestAPlanWarnsOfPatternsThatTakeInstancesPastAnApproval(t *testing.T) {
+	s := start(t)
+	s.create(t, staged)
+	s.addInstance(t)
+	s.mustApply(t, strings.Replace(staged, "spec.size}", "spec.size + '!'}", 1))
+	for pattern, want := range map[string]string{"try": "", "default": "takes 1 instance out of a stage that waits"} {
+		edited, heard := s.stored(t).DeepCopy(), warnings{}
+		stages := []any{map[string]any{"name": "staging", "namespaces": []any{pattern}}, map[string]any{"name": "production"}}
+		_ = unstructured.SetNestedSlice(edited.Object, stages, "spec", "rollout", "stages")
+		ctx := warning.WithWarningRecorder(registry.AskingForChanges(s.ctx), &heard)
+		_, _, err := s.main.Update(ctx, "widgets", rest.DefaultUpdatedObjectInfo(edited), nil, nil, false, &metav1.UpdateOptions{DryRun: []string{metav1.DryRunAll}})
+		if said := strings.Join(heard, ""); err != nil || !strings.Contains(said, want) || (said == "") != (want == "") {
+			t.Errorf("%s: got %q, %v", pattern, said, err)
 		}
 	}
 }

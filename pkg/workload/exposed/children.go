@@ -109,15 +109,18 @@ func (f Finder) Confirm(ctx context.Context, query Query, children ...Child) err
 	return nil
 }
 
-// CheckOneResource fails if the children are of several resources. To guess could run a command in the wrong place.
-func (f *Found) CheckOneResource() error {
-	var paths []string
+// paths name the resources of the children.
+func (f *Found) paths() (paths []string) {
 	for _, child := range f.Children {
 		paths = append(paths, child.Path)
 	}
 	slices.Sort(paths)
-	paths = slices.Compact(paths)
-	if len(paths) > 1 {
+	return slices.Compact(paths)
+}
+
+// CheckOneResource fails if the children are of several resources. To guess could run a command in the wrong place.
+func (f *Found) CheckOneResource() error {
+	if paths := f.paths(); len(paths) > 1 {
 		return apierrors.NewBadRequest(fmt.Sprintf("several resources expose %s: choose one of %s, with --resource", f.noun(), strings.Join(paths, ", ")))
 	}
 	return nil

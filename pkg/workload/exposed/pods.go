@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -133,7 +134,8 @@ func (f *Found) FirstChildren(ctx context.Context) []Child {
 
 // Pods returns at least one Pod of the children. Those that are not healthy come first.
 func (f Finder) Pods(ctx context.Context, found *Found) (pods []Pod, _ error) {
-	var whyNone error = apierrors.NewBadRequest(fmt.Sprintf("no Pods were found for the resources that expose %s: krop why says what the instance waits for", found.noun()))
+	var whyNone error = apierrors.NewBadRequest(fmt.Sprintf("no Pods were found for %s: if the instance is not ready, krop why says what it waits for",
+		strings.Join(found.paths(), ", ")))
 	for _, child := range found.FirstChildren(ctx) {
 		controlled, err := f.podsOf(ctx, found.Query, child)
 		if apierrors.IsBadRequest(err) {

@@ -1,6 +1,7 @@
 package v1alpha1
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"strings"
@@ -110,6 +111,8 @@ type ResourceChanges struct {
 type InstanceChanges struct {
 	// workspace is the id of the consumer's workspace.
 	Workspace string `json:"workspace"`
+	// path is that workspace's path, if krop knows it.
+	Path      string `json:"path,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name"`
 	// message says why the instance can't get the new revision.
@@ -165,7 +168,7 @@ func Count(number int, what string) string {
 func (c *BlueprintChanges) failedExample() string {
 	for _, each := range c.Examples {
 		if each.Message != "" {
-			return ", for example " + path.Join(each.Namespace, each.Name) + " in workspace " + each.Workspace + ": " + each.Message
+			return ", for example " + path.Join(each.Namespace, each.Name) + " in workspace " + cmp.Or(each.Path, each.Workspace) + ": " + each.Message
 		}
 	}
 	return ""
