@@ -180,6 +180,8 @@ func printRollout(out io.Writer, blueprint *v1alpha1.ResourceGraphDefinition, be
 	case state.State == v1alpha1.RolloutComplete:
 		_, err = fmt.Fprintf(out, "rgd/%s successfully rolled out: %s\n%s%s", blueprint.Name, state.Message, describeStages(state), describeSkipped(blueprint.Name, state))
 		return "", err
+	case state.State == v1alpha1.RolloutStopped && state.Temporary:
+		return "", fmt.Errorf("the rollout of revision %d has stopped: %s", state.Revision, state.Message)
 	case state.State == v1alpha1.RolloutStopped:
 		return "", fmt.Errorf("the rollout of revision %d has stopped: %s\nCorrect the blueprint, or return to the last revision that worked: krop rollback rgd/%s",
 			state.Revision, state.Message, blueprint.Name)

@@ -62,7 +62,7 @@ func TestTwoTeamsRunTheWebServiceInStagingAndProduction(t *testing.T) {
 	}
 	viewer := b.login("provider", team+":production")
 	viewer.await("shop", "kubectl get webservices")
-	viewer.await("cannot create", "timeout 20 krop port-forward webservice/shop 15436:5432")
+	viewer.await("you need the right to create webservices/portforward", "timeout 20 krop port-forward webservice/shop 15436:5432")
 	expect(t, "the setting in the Pod", production.run("krop exec webservice/shop -- sh -c 'echo $GREETING'"), "hello")
 	production.await("started", "krop run webservice/shop --resource=nightly")
 

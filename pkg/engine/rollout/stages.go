@@ -174,6 +174,10 @@ func runStage(next *v1alpha1.RolloutStatus, at int, in Situation) bool {
 	in.Instances = slices.DeleteFunc(slices.Clone(in.Instances), func(i Instance) bool { return stageOf(next.Stages, i.Place) != at })
 	soak := soakOf(in.Settings, stage.Name)
 	isReleased := mayBegin(next, following, in.Settings)
+	hasRevision := func(i Instance) bool { return i.Composition.GraphRevision >= next.Revision }
+	if following >= 0 && !slices.ContainsFunc(in.Instances, hasRevision) { // those that have tried it may have been deleted for failing
+		next.Untried, next.SoakStartTime = true, nil
+	}
 
 	hasEnded, protects := runStepsOf(stage, next, in, following < 0 && soak == 0)
 	if !hasEnded {

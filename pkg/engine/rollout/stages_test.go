@@ -224,6 +224,20 @@ func TestAStageThatHasNotTriedTheRevisionAsksForApproval(t *testing.T) {
 	s.expect("Complete [Complete Complete] 22 new 22")
 }
 
+func TestASoakNeedsAnInstanceUntilItsEnd(t *testing.T) {
+	s := newTeams(t, onlyASoak)
+	s.publish()
+	s.set(0, rollout.NotReady)
+	s.in.Instances = s.in.Instances[1:]
+	s.wait(time.Hour)
+	s.expect("Waiting [Soaking Pending] 211 new 21")
+	s.in.Instances = s.in.Instances[1:]
+	s.wait(2 * time.Hour)
+	s.expect("Waiting [Untried NeedsApproval] 11 new 21")
+	s.approve("rest")
+	s.expect("Complete [Complete Complete] 22 new 22")
+}
+
 func TestAnInstanceStillCountsAfterItsConsumersEdit(t *testing.T) {
 	s := newTeams(t, onlyASoak)
 	s.in.Instances, s.in.Newest = s.in.Instances[1:], 2

@@ -168,6 +168,10 @@ func TestAMissingRightOnTheHostIsNamed(t *testing.T) {
 			t.Errorf("got %v, and the events %+v", err, s.Events)
 		}
 	}
+	s.DialError = apierrors.NewForbidden(corev1.Resource("pods"), "db-1", errors.New(`User "private" cannot get resource "pods" in API group ""`))
+	if _, err := s.opener.Open(t.Context(), s.shell()); err == nil || !strings.Contains(err.Error(), "may not get pods on the host") {
+		t.Errorf("got %v", err)
+	}
 }
 
 func TestASessionEndsWithItsInstanceOrItsExposure(t *testing.T) {
