@@ -87,7 +87,7 @@ func TestTwoTeamsRunTheWebServiceInStagingAndProduction(t *testing.T) {
 	broken := edited(t, read(t, "examples/web-service/webservices.yaml"), "httpGet: {path: /,", "httpGet: {path: /missing,")
 	b.provider.apply(edited(t, broken, "  rollout:\n", "  rollout:\n    stepTimeout: 30s\n"))
 	b.provider.await("has stopped: stage staging", "krop rollout status rgd/webservices", timeout)
-	production.apply("apiVersion: platform.example.org/v1alpha1\nkind: WebService\nmetadata: {name: blog}\nspec: {image: 'example.org/shop:1', replicas: 1}")
+	production.apply("apiVersion: platform.example.org/v1alpha1\nkind: WebService\nmetadata: {name: blog}\nspec: {image: 'example.org/shop:1', replicas: 1, database: {enabled: true}}")
 	production.awaitReady("webservices --all")
 	const revisions = "{.items[*].status.composition.graphRevision}"
 	expect(t, "the revisions in production", production.get("webservices", revisions)+" "+otherProduction.get("webservices", revisions), "1 1 1")
