@@ -45,8 +45,10 @@ type Scene struct {
 	Kubelet func(to plane.PodStream, conn *websocket.Conn)
 	// DialError fails each stream, unless it is nil.
 	DialError error
-	Warnings  string
-	Events    []events.Event
+	// GetError fails the read that confirms a Pod, unless it is nil.
+	GetError error
+	Warnings string
+	Events   []events.Event
 
 	t         *testing.T
 	mutex     sync.Mutex
@@ -151,6 +153,13 @@ func (s *Scene) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey, logica
 
 // Get implements plane.Plane.
 func (s *Scene) Get(_ context.Context, pod plane.Object) (*unstructured.Unstructured, error) {
+	if s.GetError != nil {
+		return nil, s.GetError
+	}
+	return s.get(pod)
+}
+
+func (s *Scene) get(pod plane.Object) (*unstructured.Unstructured, error) {
 	if s.Pods[pod.Name] == nil {
 		return nil, apierrors.NewNotFound(pod.GVR.GroupResource(), pod.Name)
 	}
@@ -159,8 +168,8 @@ func (s *Scene) Get(_ context.Context, pod plane.Object) (*unstructured.Unstruct
 }
 
 // Find implements plane.Plane.
-func (s *Scene) Find(ctx context.Context, pod plane.Object) (*unstructured.Unstructured, plane.Object, error) {
-	found, err := s.Get(ctx, pod)
+func (s *Scene) Find(_ context.Context, pod plane.Object) (*unstructured.Unstructured, plane.Object, error) {
+	found, err := s.get(pod)
 	return found, pod, err
 }
 

@@ -51,6 +51,9 @@ func (p Pod) Address() plane.Object {
 // ErrReplaced is the error of Pod.Confirm.
 var ErrReplaced error = apierrors.NewBadRequest("the Pod or its container may have been replaced: try again")
 
+// ErrNoStreams says that krop lacks the right to a subresource of the Pod, and not that to the Pod itself.
+var ErrNoStreams = errors.New("krop may not open this stream")
+
 // Confirm has to follow each call to a subresource of the Pod, before the answer is used. Such a call goes by the name, which another
 // tenant's Pod may have taken meanwhile. The error is ErrReplaced, or the host's.
 func (p Pod) Confirm(ctx context.Context) error {
@@ -61,9 +64,12 @@ func (p Pod) Confirm(ctx context.Context) error {
 	return err
 }
 
-// Dial opens a WebSocket to a subresource of the Pod, and confirms the Pod. The error is ErrReplaced, or the host's.
+// Dial opens a WebSocket to a subresource of the Pod, and confirms the Pod. The error is ErrReplaced, ErrNoStreams, or the host's.
 func (p Pod) Dial(ctx context.Context, streams plane.PodStreams, subresource string, query url.Values, protocol string) (*channel.Conn, error) {
 	conn, err := streams.Dial(ctx, p.Child.Of.Host(), plane.PodStream{Pod: p.Address(), Subresource: subresource, Query: query, Protocol: protocol})
+	if denial, isDenied := plane.DeniedBy(err); isDenied && denial.Resource == p.Address().GVR.GroupResource() {
+		return nil, fmt.Errorf("%w: %w", ErrNoStreams, err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -2,10 +2,10 @@ package session
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -129,7 +129,7 @@ func (s *podSession) dial(ctx context.Context, streams plane.PodStreams) (err er
 	}
 	subresource := s.request.Subresource
 	s.host, err = s.pod.Dial(ctx, streams, subresource, query, protocol)
-	if _, isDenied := plane.DeniedBy(err); isDenied && strings.Contains(err.Error(), "pods/"+subresource) {
+	if errors.Is(err, exposed.ErrNoStreams) {
 		// Hosts authorize a WebSocket as get, and newer ones also as create.
 		return apierrors.NewServiceUnavailable(fmt.Sprintf("krop needs the rights get and create on pods/%s on the host: "+
 			"ask the provider to have the output of krop manifests %s applied there", subresource, subresource))

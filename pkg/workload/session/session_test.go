@@ -168,7 +168,7 @@ func TestAMissingRightOnTheHostIsNamed(t *testing.T) {
 			t.Errorf("got %v, and the events %+v", err, s.Events)
 		}
 	}
-	s.DialError = apierrors.NewForbidden(corev1.Resource("pods"), "db-1", errors.New(`User "private" cannot get resource "pods" in API group ""`))
+	s.DialError, s.GetError = nil, apierrors.NewForbidden(corev1.Resource("pods"), "db-1", errors.New(`User "private" cannot get resource "pods" in API group ""`))
 	if _, err := s.opener.Open(t.Context(), s.shell()); err == nil || !strings.Contains(err.Error(), "may not get pods on the host") {
 		t.Errorf("got %v", err)
 	}
