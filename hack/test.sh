@@ -47,7 +47,8 @@ done
 status=0
 run() {
   : >"$work/events"
-  hack/tool.sh gotestsum --format standard-quiet --jsonfile "$work/events" --raw-command --ignore-non-json-output-lines -- \
+  # This format names a failed test at once, so also in a run that is ended before its summary.
+  hack/tool.sh gotestsum --format pkgname-and-test-fails --format-icons text --jsonfile "$work/events" --raw-command --ignore-non-json-output-lines -- \
     "${go_test[@]}" "$@" ${flags[@]+"${flags[@]}"} || status=$?
   cat "$work/events" >>"$report"
 }

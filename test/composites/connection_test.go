@@ -92,7 +92,7 @@ func TestConnectionSecretOfATemplateIsCopied(t *testing.T) {
 	consumer.run("get secret late -o jsonpath={.data}", `{"port":"NTQzMg=="}`)
 }
 
-func TestConnectionDetailsOfANestedCompositeReachItsParent(t *testing.T) {
+func TestLongConnectionDetailsOfANestedCompositeReachItsParent(t *testing.T) {
 	provider, consumer, host := nestingScene(t)
 	const inner, outer = "inner.connection.example.org", "outer.connection.example.org"
 	provider.offer(testdata(t, "connection-patches.yaml", "GROUP", inner, "SCOPE", "Cluster", "Login", "InnerLogin"), provider, consumer)

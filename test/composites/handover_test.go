@@ -140,7 +140,7 @@ func TestHandoverLeavesResourcesInTheirNamespace(t *testing.T) {
 	s.expectTaken("ledger/books", before)
 }
 
-func TestHandoverOfANestedComposite(t *testing.T) {
+func TestLongHandoverOfANestedComposite(t *testing.T) {
 	s := newHandoverScene(t, "handed-nested", "Cluster", v1alpha1.CompositeLegacyCluster)
 	s.provider.run("krop bind --timeout=2m " + s.provider.user.Workspace() + ":ledgers." + s.name + ".example.org")
 	s.provider.offer(testdata(t, "handover-parent.yaml", "NAME", s.name), s.consumer)

@@ -50,7 +50,7 @@ func TestAHostThatIsDownDelaysNoOtherAndComesBack(t *testing.T) {
 	provider.run(t, "kubectl delete rgd relays; kubectl delete host far")
 }
 
-func TestRotatedCredentialsArePickedUp(t *testing.T) {
+func TestLongRotatedCredentialsArePickedUp(t *testing.T) {
 	t.Parallel()
 	provider.apply(t, secret("rotated", accountOnSecond(t, "old", ""))+host("rotated", ""))
 	keys := api{"Key", "{names: [rotated]}", "default"}

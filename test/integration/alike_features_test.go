@@ -92,7 +92,7 @@ func TestTheFirstCreatesAfterBindingWork(t *testing.T) {
 	}
 }
 
-func TestAGroupThatNoClaimCanNameIsExplained(t *testing.T) {
+func TestLongAGroupThatNoClaimCanNameIsExplained(t *testing.T) {
 	t.Parallel()
 	provider := newProvider(t, "alike-short")
 	kubectl := bed.Kubectl(provider.user)

@@ -133,8 +133,8 @@ func conditionsOf(t *testing.T, consumer actor, created *unstructured.Unstructur
 	})
 }
 
-// TestAuthoringOfAClusterScopedKind has instances without a namespace own children in namespaces.
-func TestAuthoringOfAClusterScopedKind(t *testing.T) {
+// TestLongAuthoringOfAClusterScopedKind has instances without a namespace own children in namespaces.
+func TestLongAuthoringOfAClusterScopedKind(t *testing.T) {
 	alone(t) // until a new CRD is established, kcp has no OpenAPI for the shared workspace
 	provider, consumer := theAuthors(t)
 	created := consumer.makes(estates, instance("Estate", "manor", map[string]any{"space": "manor-house"}))

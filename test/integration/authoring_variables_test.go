@@ -9,8 +9,8 @@ import (
 
 var larders = authored("larders")
 
-// TestAuthoringWithVariablesAndOptionalParts follows one instance from its creation to its deletion.
-func TestAuthoringWithVariablesAndOptionalParts(t *testing.T) {
+// TestLongAuthoringWithVariablesAndOptionalParts follows one instance from its creation to its deletion.
+func TestLongAuthoringWithVariablesAndOptionalParts(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "larderer")
 	blueprint := readTestdata(t, "larders.yaml")

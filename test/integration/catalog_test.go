@@ -94,7 +94,7 @@ func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 	consumer.soonRunsKrop(false, "--offer-to", "catalog", "root:market")
 }
 
-func TestBindAlsoBindsWhatAnOfferingNeeds(t *testing.T) {
+func TestLongBindAlsoBindsWhatAnOfferingNeeds(t *testing.T) {
 	t.Parallel()
 	bakery, consumer := newMarket(t, "bakery")
 	dairy := as(t, bed.NewConsumer(t, "dairy"))
@@ -141,7 +141,7 @@ func TestBindAlsoBindsWhatAnOfferingNeeds(t *testing.T) {
 	consumer.runsKrop(true, "root:bakery\nroot:dairy\n:", "__complete", "catalog", "")
 }
 
-func TestCreateOrdersAnInstanceAndSaysWhyItWaits(t *testing.T) {
+func TestLongCreateOrdersAnInstanceAndSaysWhyItWaits(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "diner")
 	soups := provider.sells("Soup", `spec: {recipe: string, bowls: "integer | maximum=9", extras: {herbs: "[]string"}}`,

@@ -8,7 +8,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-func TestExportIdentityThatIsLostIsReported(t *testing.T) {
+func TestLongExportIdentityThatIsLostIsReported(t *testing.T) {
 	t.Parallel()
 	s := newLoginScene(t, "identity-lost")
 	s.bind(ownSecrets)

@@ -52,7 +52,7 @@ func gitopsANewInstanceIsNeverTakenForReady(t *testing.T, s gitopsScene) {
 	s.fluxSyncs(s.instance("Net", "two", "wait: false"))
 }
 
-func TestGitOpsToolsWaitForAPausedChange(t *testing.T) {
+func TestLongGitOpsToolsWaitForAPausedChange(t *testing.T) {
 	t.Parallel()
 	gitopsToolsWaitForAPausedChange(t, newGitopsScene(t, gitopsConsumer, "paused"))
 }
@@ -77,7 +77,7 @@ func gitopsToolsWaitForAPausedChange(t *testing.T, s gitopsScene) {
 	s.hasRange("one", "2")
 }
 
-func TestGitOpsFluxFailsEarlyForAFailedInstance(t *testing.T) {
+func TestLongGitOpsFluxFailsEarlyForAFailedInstance(t *testing.T) {
 	t.Parallel()
 	gitopsFluxFailsEarlyForAFailedInstance(t, newGitopsScene(t, gitopsConsumer, "failed"))
 }
@@ -110,7 +110,7 @@ spec:
 `, moreFields, expression)
 }
 
-func TestGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
+func TestLongGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
 	t.Parallel()
 	p := newGitopsScene(t, gitopsProvider, "rollout")
 	good, broken := gitopsBlueprint("", "schema.spec.text"), gitopsBlueprint("", "string(int(schema.spec.text))")

@@ -76,7 +76,7 @@ func (a actor) declaresUse(fields string) {
 		`, of: {apiVersion: test.example.org/v1alpha1, kind: Bundle, resourceRef: {namespace: default, name: used}}}}`)
 }
 
-func TestLowerLimitsStopNeitherRevisionsNorDeletes(t *testing.T) {
+func TestLongLowerLimitsStopNeitherRevisionsNorDeletes(t *testing.T) {
 	alone(t)
 	provider, owner, other := theOffers(t), newUser(t, "granger"), newUser(t, "hutter")
 	edit := func(kind string, count int) string {

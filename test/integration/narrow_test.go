@@ -195,7 +195,7 @@ func TestNarrowClaimHoldsBackARevisionThatReads(t *testing.T) {
 	s.keeps(secrets, child)
 }
 
-func TestNarrowClaimIsNotEnoughForAnOperation(t *testing.T) {
+func TestLongNarrowClaimIsNotEnoughForAnOperation(t *testing.T) {
 	t.Parallel()
 	s := newLoginScene(t, "narrow-runs")
 	s.bind(ownSecrets)

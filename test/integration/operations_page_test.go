@@ -96,7 +96,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: blueprin
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: apprentice}]
 `
 
-func TestPageShowsPipelinesToWhoeverMayNotReadOperations(t *testing.T) {
+func TestLongPageShowsPipelinesToWhoeverMayNotReadOperations(t *testing.T) {
 	t.Parallel()
 	must(t, gardensReady())
 	must(t, bed.Apply(t.Context(), gardener, blueprintReader))

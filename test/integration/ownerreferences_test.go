@@ -155,7 +155,7 @@ func (a actor) applyOwned(object *unstructured.Unstructured) string {
 	return output.Stderr
 }
 
-func TestOwnerReferencesThatKropCanNotFollowGetAWarningAndDeleteNothing(t *testing.T) {
+func TestLongOwnerReferencesThatKropCanNotFollowGetAWarningAndDeleteNothing(t *testing.T) {
 	t.Parallel()
 	a := newConsumer(t, "unfollowed")
 	a.awaitCollector()
@@ -261,7 +261,7 @@ func (a actor) addOwner(resource schema.GroupVersionResource, name string, owner
 	})
 }
 
-func TestOwnerReferencesToChildrenGetAWarningAndDeleteNothing(t *testing.T) {
+func TestLongOwnerReferencesToChildrenGetAWarningAndDeleteNothing(t *testing.T) {
 	t.Parallel()
 	a := newGrower(t, "childowners")
 	a.grows("oak", "text")
@@ -284,7 +284,7 @@ func TestOwnerReferencesToChildrenGetAWarningAndDeleteNothing(t *testing.T) {
 	}
 }
 
-func TestOwnerReferencesWaitForTheUsersOfTheOwnerUnlessItOwnsThem(t *testing.T) {
+func TestLongOwnerReferencesWaitForTheUsersOfTheOwnerUnlessItOwnsThem(t *testing.T) {
 	t.Parallel()
 	a := newGazer(t, "usedowners")
 	owner := a.nests(leaves, namespace, "owner", "text")
@@ -302,7 +302,7 @@ func TestOwnerReferencesWaitForTheUsersOfTheOwnerUnlessItOwnsThem(t *testing.T) 
 	a.awaitCollected(leaves.resource, "owner")
 }
 
-func TestOwnerReferencesDoNotWaitForWhatAChildOfTheOwnerUses(t *testing.T) {
+func TestLongOwnerReferencesDoNotWaitForWhatAChildOfTheOwnerUses(t *testing.T) {
 	t.Parallel()
 	a := newGrower(t, "heldowners")
 	a.kubectl("krop", "bind", "root:krop:usages.krop.opendefense.cloud")

@@ -11,7 +11,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-func TestAnInstanceWaitsForANameThatIsTakenTwoLevelsBelow(t *testing.T) {
+func TestLongAnInstanceWaitsForANameThatIsTakenTwoLevelsBelow(t *testing.T) {
 	t.Parallel()
 	consumer := newGrower(t, "crowded")
 	eventually(t, "kcp has applied the claims of all three bindings", func() error {

@@ -373,8 +373,8 @@ func (o *offering) waitsWith(t *testing.T, revision int64, count int) {
 	})
 }
 
-// TestARolloutGoesOnWithoutAConsumerWhoseInstancesFail has one whose instances are never ready with the new revision.
-func TestARolloutGoesOnWithoutAConsumerWhoseInstancesFail(t *testing.T) {
+// TestLongARolloutGoesOnWithoutAConsumerWhoseInstancesFail has one whose instances are never ready with the new revision.
+func TestLongARolloutGoesOnWithoutAConsumerWhoseInstancesFail(t *testing.T) {
 	t.Parallel()
 	o := newOffering(t, "Kayak", "kayaks", newUser(t, "kayakers"))
 	failing := *o

@@ -79,7 +79,7 @@ func (a actor) acceptEvents() {
 		{"group": "", "resource": "events", "verbs": ["create", "patch"], "state": "Accepted", "selector": {"matchAll": true}}}]`)
 }
 
-func TestDescribeTellsWhatHappenedToABlueprint(t *testing.T) {
+func TestLongDescribeTellsWhatHappenedToABlueprint(t *testing.T) {
 	t.Parallel()
 	eventually(t, "it was published", func() error { return theOffers(t).describes("rgd", "bundles", "Published", "consumers can bind") })
 }

@@ -61,7 +61,7 @@ func TestPageShowsBlueprintsAndTheirRevisions(t *testing.T) {
 	page.Gone("cell", "?")
 }
 
-func TestPageSaysThatItsDataIsOldWhileKropHangsOrIsDown(t *testing.T) {
+func TestLongPageSaysThatItsDataIsOldWhileKropHangsOrIsDown(t *testing.T) {
 	alone(t)
 	consumer := newConsumer(t, "onlooker")
 	consumer.create(bundle("watched", nil))
@@ -134,7 +134,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: editor}
 subjects: [{kind: User, name: editor}]
 `
 
-func TestPageServesUsersWithRightsInOneNamespace(t *testing.T) {
+func TestLongPageServesUsersWithRightsInOneNamespace(t *testing.T) {
 	t.Parallel()
 	consumer := newConsumer(t, "landlord")
 	consumer.kubectl("create", "namespace", "west")

@@ -123,8 +123,8 @@ func TestProviderWhoDeletesItsWorkspace(t *testing.T) {
 	eventually(t, "it goes with the binding", func() error { return consumer.missing(configMaps, "one") })
 }
 
-// TestProviderThatKropHasLost takes krop's rights and its finalizer away before it deletes its workspace.
-func TestProviderThatKropHasLost(t *testing.T) {
+// TestLongProviderThatKropHasLost takes krop's rights and its finalizer away before it deletes its workspace.
+func TestLongProviderThatKropHasLost(t *testing.T) {
 	alone(t)
 	host := theHost(t)
 	provider, consumer := newRigProvider(t, "vanishes", "forgotten")
