@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,7 +14,7 @@ import (
 	"k8s.io/apiserver/pkg/storage/names"
 
 	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
@@ -44,11 +46,39 @@ func admit(of *kind.Kind, sent *unstructured.Unstructured, size *budget.Bound) (
 			errs = named
 		}
 	}
-	object.SetManagedFields(nil) // they don't count
-	if err := (budget.Limits{}).Check(size, engine.JSONSize(object.Object)); err != nil {
-		errs = append(errs, field.Forbidden(nil, err.Error()))
+	object.SetManagedFields(nil)
+	if over := overLimit(highest(size), size, object); over != "" {
+		errs = append(errs, field.Forbidden(nil, over))
 	}
 	return object, errs
+}
+
+// highest are the limits on an object's size that no administrator can raise further.
+func highest(size *budget.Bound) budget.Limits {
+	return budget.Limits{size: cmp.Or(size.Most, size.Default), budget.Values: math.MaxInt}
+}
+
+// overLimit is what a server with these limits says of an object's size; empty if it accepts that.
+func overLimit(limits budget.Limits, size *budget.Bound, object *unstructured.Unstructured) string {
+	if err := registry.ExceededSize(limits, size, object); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+// overDefaultLimits warns of a document that krop only accepts if its administrator has raised a limit.
+func (in *inputs) overDefaultLimits(d *document) []problem {
+	size := budget.BlueprintBytes
+	switch {
+	case in.blueprintFor(d.Object.GroupVersionKind()) != nil:
+		size = budget.InstanceBytes
+	case !isBlueprint(d.Object) && !isFunction(d.Object) && !isOperation(d.Object):
+		return nil
+	}
+	if over := overLimit(nil, size, d.Object); over != "" && overLimit(highest(size), size, d.Object) == "" {
+		return []problem{d.warning("", "with its default limits, krop answers: "+over)}
+	}
+	return nil
 }
 
 // decodeStrictly uses the decoder of requests. The object is nil if more is wrong than unknown fields.

@@ -25,6 +25,7 @@ func AddTo(root *cobra.Command) {
 	root.SetErr(ForTerminal(os.Stderr))
 	flags := genericclioptions.NewConfigFlags(true)
 	flags.WrapConfigFn = func(config *rest.Config) *rest.Config {
+		config.QPS = -1 // commands send few requests at once, and servers have their own limits
 		config.WarningHandler = rest.NewWarningWriter(root.ErrOrStderr(), rest.WarningWriterOptions{Deduplicate: true})
 		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return interruptible{next, root} })
 		return config

@@ -118,7 +118,6 @@ func runConnect(command *cobra.Command, kubectl *genericclioptions.ConfigFlags, 
 	if err != nil {
 		return err
 	}
-	config.QPS = -1 // a few reads for each API
 	result, err := connect.Prepare(command.Context(), config, request)
 	if err != nil {
 		return err

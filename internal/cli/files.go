@@ -31,6 +31,8 @@ type inputs struct {
 	// blueprints are those of both.
 	blueprints []*blueprint
 	kinds      *builtin.Set
+	// given is nil until givenTo needs it.
+	given *givenObjects
 	// warnings are those of the reader. They go to standard error, whatever the format of the output is.
 	warnings []string
 }
@@ -79,7 +81,7 @@ func (in *inputs) blueprintIn(d *document) *blueprint {
 	return nil
 }
 
-// ignored warns of what has no effect, whatever the command.
+// ignored warns of what has no effect, or may be too large for a server, whatever the command.
 func (in *inputs) ignored() (warnings []problem) {
 	for _, d := range in.documents {
 		for _, key := range d.RepeatedKeys() {
@@ -87,6 +89,7 @@ func (in *inputs) ignored() (warnings []problem) {
 			warning.Line = key.Line
 			warnings = append(warnings, warning)
 		}
+		warnings = append(warnings, in.overDefaultLimits(d)...)
 	}
 	for _, d := range in.schemas {
 		if b := in.blueprintIn(d); b != nil && b.program == nil {

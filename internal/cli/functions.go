@@ -110,15 +110,15 @@ func checkFunction(d *document) []problem {
 }
 
 // observeProduced adds the objects that have a key, as Crossplane's files of observed resources do. They need no name.
-func observeProduced(program *engine.Program, instance *unstructured.Unstructured, objects []*unstructured.Unstructured, used objectSet) engine.Observed {
+func observeProduced(program *engine.Program, instance *unstructured.Unstructured, objects givenObjects, used objectSet) engine.Observed {
 	observed := engine.Observed{}
 	if program.Pipeline == nil {
 		return observed
 	}
-	for _, object := range objects {
+	for _, object := range objects.produced {
 		key := object.GetAnnotations()[v1alpha1.AnnotationProducedKey]
 		id, isTaken := program.Pipeline.NodeFor(object.GroupVersionKind(), key)
-		if key == "" || !isTaken || isOfAnother(object, instance, objects) {
+		if !isTaken || isOfAnother(object, instance, objects) {
 			continue
 		}
 		node := &program.Nodes[slices.IndexFunc(program.Nodes, func(node engine.Node) bool { return node.ID == id })]
@@ -134,9 +134,9 @@ func observeProduced(program *engine.Program, instance *unstructured.Unstructure
 }
 
 // isOfAnother says whether a produced object belongs to another instance among the objects.
-func isOfAnother(child, instance *unstructured.Unstructured, objects []*unstructured.Unstructured) bool {
+func isOfAnother(child, instance *unstructured.Unstructured, objects givenObjects) bool {
 	owner := composite.Source{Consumer: offlineConsumer}.Untagged(child.GetLabels()[v1alpha1.LabelComposite])
-	return owner != instance.GetName() && slices.ContainsFunc(objects, func(other *unstructured.Unstructured) bool {
-		return other.GetKind() == instance.GetKind() && other.GetName() == owner
+	return owner != instance.GetName() && slices.ContainsFunc(objects.ofKind(instance.GetKind()), func(other *unstructured.Unstructured) bool {
+		return other.GetName() == owner
 	})
 }

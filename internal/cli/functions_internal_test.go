@@ -21,7 +21,7 @@ func TestAnObservedObjectGoesToTheResourceThatTakesItsKey(t *testing.T) {
 		object.SetGroupVersionKind(secret)
 		object.SetAnnotations(map[string]string{v1alpha1.AnnotationProducedKey: key})
 		var got string
-		for _, child := range observeProduced(program, &unstructured.Unstructured{}, []*unstructured.Unstructured{object}, objectSet{}) {
+		for _, child := range observeProduced(program, &unstructured.Unstructured{}, givenOf([]*unstructured.Unstructured{object}), objectSet{}) {
 			got += child.GetLabels()[v1alpha1.LabelNode]
 		}
 		if got != want {

@@ -180,7 +180,7 @@ func TestImportReadsACRDAsItsMakersSaveIt(t *testing.T) {
 	}
 	for files, want := range map[string]string{
 		"config": "resource: main", "schema.yaml": "spec: [disk, image, secretName, size]", "crd.yaml,newer.yaml": "in 2 different ways", "chart.yaml": "helm template",
-		"crd.yaml,empty.yaml": "Error: empty.yaml is not used", "crd.yaml,bind.yaml": "from-kube-bind.md", "huge.yaml": "more than 3 MiB", "config/patch.yaml": "kustomize build",
+		"crd.yaml,empty.yaml": "Error: empty.yaml is not used", "crd.yaml,bind.yaml": "from-kube-bind.md", "huge.yaml": "exceeds the limit of 3,145,728 bytes", "config/patch.yaml": "kustomize build",
 	} {
 		wantPrinted(t, "import -f "+files, want)
 	}

@@ -206,7 +206,7 @@ func (c *crossplaneImport) runExample(ctx context.Context, e example, functions 
 	instance, errs := e.blueprint.prepare(e.api.Instance(e.Object))
 	if problems = e.problems(errs); len(errs) == 0 && len(functions.connections) > 0 {
 		others := slices.DeleteFunc(objectsOf(slices.Concat(c.examples, c.in.documents)), func(o *unstructured.Unstructured) bool { return o == e.Object })
-		s := &simulation{program: e.blueprint.program, instance: instance, objects: others, used: objectSet{}, functions: functions, onlyGiven: true}
+		s := &simulation{program: e.blueprint.program, instance: instance, objects: givenOf(others), used: objectSet{}, functions: functions, onlyGiven: true}
 		plan, err := s.run(ctx)
 		if err != nil {
 			return []problem{e.warning("", err.Error())}

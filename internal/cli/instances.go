@@ -49,6 +49,14 @@ func (in *inputs) others(instance *document) (objects []*unstructured.Unstructur
 	return objects
 }
 
+// givenTo is others for a simulation.
+func (in *inputs) givenTo(instance *document) givenObjects {
+	if in.given == nil {
+		in.given = new(givenOf(in.others(nil)))
+	}
+	return in.given.without(instance.Object)
+}
+
 // prepare validates an instance as krop does when it is created, and returns it as it would be stored.
 func (b *blueprint) prepare(sent *unstructured.Unstructured) (*unstructured.Unstructured, field.ErrorList) {
 	of := b.kind.In(sent.GroupVersionKind().Version)

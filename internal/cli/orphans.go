@@ -129,7 +129,6 @@ func (s *orphanScope) client() (dynamic.ResourceInterface, error) {
 		}
 		config.Host = server.Host + path.RequestPath()
 	}
-	config.QPS = -1 // requests are sent one after the other
 	client, err := dynamic.NewForConfig(config)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/resource"
 	"k8s.io/client-go/rest"
@@ -34,6 +35,8 @@ type instanceReader struct {
 	unfolded, watching bool
 	// notes say to which instances the children belong that the last arguments have named.
 	notes []string
+	// children are those of the instances that the last arguments have named.
+	children map[types.UID]graph.Objects
 }
 
 func newInstanceReader(kubectl *genericclioptions.ConfigFlags) (*instanceReader, error) {
@@ -48,11 +51,10 @@ func newInstanceReader(kubectl *genericclioptions.ConfigFlags) (*instanceReader,
 // graphs are those of the instances and blueprints that the arguments name. A child stands for its instance.
 // single says that they name one.
 func (r *instanceReader) graphs(ctx context.Context, args []string) (graphs []*graph.Graph, single bool, err error) {
-	found, single, err := find(r.kubectl, args)
+	found, single, err := r.find(ctx, args)
 	if err != nil {
 		return nil, single, err
 	}
-	r.notes = nil
 	for _, info := range found {
 		g, err := r.graphOf(ctx, info)
 		if err != nil {
@@ -64,6 +66,21 @@ func (r *instanceReader) graphs(ctx context.Context, args []string) (graphs []*g
 		return nil, single, errNoInstances
 	}
 	return graphs, single, nil
+}
+
+// find reads what the arguments name, and the children of the instances among that.
+func (r *instanceReader) find(ctx context.Context, args []string) (found []*resource.Info, single bool, err error) {
+	if found, single, err = find(r.kubectl, args); err != nil {
+		return nil, single, err
+	}
+	var instances []*unstructured.Unstructured
+	for _, info := range found {
+		if object := info.Object.(*unstructured.Unstructured); graph.IsInstance(object) {
+			instances = append(instances, object)
+		}
+	}
+	r.notes, r.children = nil, r.Children(ctx, instances...)
+	return found, single, nil
 }
 
 // allKinds returns the arguments that name the instances of all kinds that krop serves in the workspace.
@@ -110,7 +127,7 @@ func (r *instanceReader) graphOf(ctx context.Context, found *resource.Info) (*gr
 		}
 		return graph.OfBlueprint(blueprint, kro.Reads(variables.Expanded(&blueprint.Spec).Resources))
 	case graph.IsInstance(object):
-		return r.Graph(ctx, object, graph.Options{Resource: found.Mapping.Resource.Resource, Unfolded: r.unfolded})
+		return graph.Of(object, graph.Options{Resource: found.Mapping.Resource.Resource, Unfolded: r.unfolded, Known: r.children[object.GetUID()]})
 	case object.GetLabels()[agent.LabelCopyOf] != "" && metav1.GetControllerOf(object) != nil:
 		return r.graphOfCopy(ctx, object, metav1.GetControllerOf(object))
 	case found.Mapping.Resource.Group == v1alpha1.GroupVersion.Group && slices.Contains(graphlessKinds, object.GetKind()):

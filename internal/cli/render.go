@@ -134,7 +134,7 @@ func (in *inputs) render(ctx context.Context, functions *localFunctions) (all []
 			continue
 		}
 		used.Insert(d.Object)
-		r, found := d.render(ctx, &simulation{program: b.program, instance: instance, objects: in.others(d), used: used, functions: functions})
+		r, found := d.render(ctx, &simulation{program: b.program, instance: instance, objects: in.givenTo(d), used: used, functions: functions})
 		all, problems = append(all, r), append(problems, found...)
 	}
 	if errorsIn(problems) != nil {

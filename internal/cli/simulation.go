@@ -30,7 +30,7 @@ type simulation struct {
 	program  *engine.Program
 	instance *unstructured.Unstructured
 	// objects are those of the files. They are merged over the children. used gets those that are found.
-	objects []*unstructured.Unstructured
+	objects givenObjects
 	used    objectSet
 	// functions may be nil. Produced resources wait then.
 	functions *localFunctions
@@ -63,6 +63,9 @@ func (s *simulation) run(ctx context.Context) (plan *engine.Plan, _ error) {
 		s.observed = maps.Clone(s.keyed)
 	}
 	input := engine.PlanInput{Replies: map[string]engine.Reply{}, AcceptEmpty: true, FromFiles: true, Deleting: s.inventory}
+	if !s.onlyGiven && s.program.Pipeline == nil { // functions have to see each level
+		input.Create = s.create
+	}
 	for range maxRounds + len(s.program.Nodes) {
 		input.Observed, input.Read = maps.Clone(s.observed), maps.Clone(s.read)
 		plan = s.program.PlanWith(s.instance, offlineConsumer, input)
@@ -114,15 +117,13 @@ func (s *simulation) patchOf(node *engine.NodePlan, index int) map[string]any {
 }
 
 func (s *simulation) observeGiven(child engine.Child) {
-	for _, given := range s.objects {
-		if isSameObject(given, child.Object) {
-			s.observed[child.Key] = cmp.Or(s.observed[child.Key], given)
-			s.used.Insert(given)
-		}
+	for _, given := range s.objects.sameAs(child.Object) {
+		s.observed[child.Key] = cmp.Or(s.observed[child.Key], given)
+		s.used.Insert(given)
 	}
 }
 
-func (s *simulation) create(node *engine.NodePlan, index int) {
+func (s *simulation) create(node *engine.NodePlan, index int) *unstructured.Unstructured {
 	child := node.Children[index]
 	object := engine.WithData(child.Object).DeepCopy()
 	object.SetGeneration(1)
@@ -136,16 +137,15 @@ func (s *simulation) create(node *engine.NodePlan, index int) {
 			delete(s.observed, key) // it may lack the namespace
 		}
 	}
-	for _, given := range slices.Backward(s.objects) { // the first one wins
-		if isSameObject(given, child.Object) {
-			mergeOver(object, given.Object)
-			s.used.Insert(given)
-		}
+	for _, given := range slices.Backward(s.objects.sameAs(child.Object)) { // the first one wins
+		mergeOver(object, given.Object)
+		s.used.Insert(given)
 	}
 	mergeOver(object, s.patchOf(node, index))
 	object.SetNamespace(child.Key.Namespace)
 	object.SetName(child.Key.Name)
 	s.observed[child.Key] = object
+	return object
 }
 
 // lookUp finds what a node reads among the children and the given objects. With a patch, the object exists in any case.
@@ -156,7 +156,7 @@ func (s *simulation) lookUp(node *engine.NodePlan, patch map[string]any) []*unst
 			candidates = append(candidates, child)
 		}
 	}
-	for _, given := range matching(node, s.objects) {
+	for _, given := range matching(node, s.objects.ofKind(node.GVK.Kind)) {
 		s.used.Insert(given)
 		if !slices.ContainsFunc(candidates, func(other *unstructured.Unstructured) bool { return isSameObject(other, given) }) {
 			candidates = append(candidates, engine.WithData(given))
@@ -190,9 +190,7 @@ func matching(node *engine.NodePlan, objects []*unstructured.Unstructured) []*un
 	return found
 }
 
-func isSameObject(a, b *unstructured.Unstructured) bool {
-	return a.GroupVersionKind() == b.GroupVersionKind() && a.GetNamespace() == b.GetNamespace() && a.GetName() == b.GetName()
-}
+func isSameObject(a, b *unstructured.Unstructured) bool { return nameOf(a) == nameOf(b) }
 
 // standInUID is the same in each run, and can't be taken for a real one.
 func standInUID(key v1alpha1.ObjectKey) types.UID {

@@ -95,7 +95,7 @@ func (c *caseRun) check(ctx context.Context) (err error) {
 
 func (c *caseRun) simulation(program *engine.Program, instance *unstructured.Unstructured) *simulation {
 	return &simulation{
-		program: program, instance: instance, objects: objectsOf(c.files), used: c.usedFiles, functions: c.functions,
+		program: program, instance: instance, objects: givenOf(objectsOf(c.files)), used: c.usedFiles, functions: c.functions,
 		patch: func(node *engine.NodePlan, index int) testcase.Fields { return c.patch(node.ID, node, index) },
 	}
 }

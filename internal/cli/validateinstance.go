@@ -11,7 +11,7 @@ func (in *inputs) checkInstance(ctx context.Context, b *blueprint, d *document) 
 	if len(errs) > 0 {
 		return d.problems(errs)
 	}
-	s := &simulation{program: b.program, instance: instance, objects: in.others(d), used: objectSet{}}
+	s := &simulation{program: b.program, instance: instance, objects: in.givenTo(d), used: objectSet{}}
 	r, problems := d.simulate(ctx, s)
 	if errorsIn(problems) != nil {
 		certain := d.failuresOf(knownPart(r.plan, s.observed), instance)

@@ -16,6 +16,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/client/graph"
 	"go.opendefense.cloud/krop/internal/client/offerings"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 func newWhyCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
@@ -73,7 +74,7 @@ func explain(ctx context.Context, out io.Writer, kubectl *genericclioptions.Conf
 
 // explanations has one for each object that the arguments name.
 func (r *instanceReader) explanations(ctx context.Context, typed explaining) (all []*graph.Explanation, err error) {
-	found, _, err := find(r.kubectl, typed.args)
+	found, _, err := r.find(ctx, typed.args)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +92,9 @@ func (r *instanceReader) explanations(ctx context.Context, typed explaining) (al
 		}
 		workspaceVisitor{r.Reader, r.config}.visit(ctx, g)
 		explanation := g.Explain(graph.Commands{Krop: typed.krop, ExportOf: func(of graph.Instance) string { return r.exportOf(ctx, of) }})
-		r.explainAgent(ctx, explanation, g, typed.krop)
+		if isInKcp := info.Object.(*unstructured.Unstructured).GetAnnotations()[v1alpha1.AnnotationCluster] != ""; !isInKcp {
+			r.explainAgent(ctx, explanation, g, typed.krop)
+		}
 		all = append(all, explanation)
 	}
 	return all, nil

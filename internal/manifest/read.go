@@ -56,6 +56,9 @@ func (f File) Documents() ([]*Document, error) {
 	var all []*Document
 	var between strings.Builder
 	for _, s := range sections {
+		if err := s.checkSize(); err != nil {
+			return nil, err
+		}
 		found, err := s.documents()
 		if err != nil {
 			return nil, f.blameTemplate(f.blameLineEnds(s.blameExpression(s.blameSpace(err))))

@@ -13,6 +13,8 @@ import (
 
 	yamlv3 "go.yaml.in/yaml/v3"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
+
+	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // section is a part of a file that kubectl decodes at once.
@@ -71,6 +73,26 @@ var (
 	onlyJSON    = regexp.MustCompile(`\\.|[\x7f-\x{9f}\x{2028}\x{2029}\x{fffe}\x{ffff}]`)
 	syntaxError = regexp.MustCompile(`^yaml: line (\d+): (.*)`)
 )
+
+// listKind matches the kind of a list, whose items are sent one by one.
+var listKind = regexp.MustCompile(`kind["']?\s*:\s*["']?\w*List\b`)
+
+// checkSize rejects an object that fits into no request. Parsing it would take a hundred times its size in memory.
+func (s *section) checkSize() error {
+	if len(s.text) <= budget.RequestBytes.Default {
+		return nil
+	}
+	size := 0 // JSON has no comments and no indentation
+	for line := range strings.Lines(s.text) {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") {
+			size += len(line)
+		}
+	}
+	if size <= budget.RequestBytes.Default || listKind.MatchString(s.text) {
+		return nil
+	}
+	return s.errorAt(1, budget.Limits{}.More(budget.RequestBytes))
+}
 
 // tree parses the section for its positions and comments. It is nil if the section has no content.
 func (s *section) tree() (*yamlv3.Node, error) {

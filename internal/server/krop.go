@@ -182,7 +182,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		PerWorkspace: options.MaxMemoryPerWorkspace, OfWorkspace: options.MaxMemoryOfWorkspace, Programs: programsIn(catalog),
 	})
 	builder := &instance.Builder{
-		NewStore: instanceStores(storage, memory, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
+		NewStore: instanceStores(storage, memory, bindings), Composer: composer, Cache: to.children, Catalog: catalog, Locks: locks, Fences: fences,
 		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, NamespaceUID: namespaces.UID,
 		Quotas:  instance.NewPlaneQuotas(planes, bindings),
 		Exposed: exposedBy(catalog, planes, recorder), Bindings: bindings,

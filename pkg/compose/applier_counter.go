@@ -42,7 +42,7 @@ func (ap *applier) recordCounter(ctx context.Context, counter int64, stored *uns
 	}
 	ap.inventory.counter, composition.Counter, composition.Hold = counter, counter, ""
 	composition.WorkloadChanged = ap.inventory.workloadChanged
-	if ap.scope.movesRevision() {
+	if ap.scope.movesRevision() && !ap.scope.request.SparesDryRun { // without a dry run, only the write decides
 		composition.PendingRevision = ap.scope.request.Program.Revision
 	}
 	return recordComposition(ctx, statuses, stored, composition)

@@ -47,6 +47,9 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	if stored.GetDeletionTimestamp() != nil {
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}
+	if w.lacksDryRun(plan) {
+		return nil, ErrNeedsDryRun
+	}
 	// Dry-run the output of functions before the first write: it may never settle.
 	plan = ap.rehearse(ctx, plan)
 	// Namespaces come before the children in them. One that fails does not stop the other children.
@@ -96,6 +99,9 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		// A StatefulSet that returns to its claims has lost nothing.
 		ap.forgetKeptVolumes(ctx, next)
 		for _, done := range pass.InParallel(ctx, next, w.writer.writeChild) {
+			if request.SparesDryRun && done.err != nil {
+				return nil, ErrNeedsDryRun
+			}
 			w.recordAttempt(plan, done)
 		}
 		// The answers have the values that the next level reads.

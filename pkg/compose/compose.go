@@ -97,6 +97,8 @@ type Request struct {
 	// Version returns the resourceVersion at which a child was last seen to be the instance's, by its UID; empty if that isn't known.
 	// As long as it is the same, the child can be deleted without reading it first. May be nil.
 	Version func(child types.UID) string
+	// SparesDryRun lets the Preflight of another revision leave out the dry run of a lone update. For Apply, it is Result.SparedDryRun.
+	SparesDryRun bool
 	// Consent is what the write of an update accepts.
 	Consent consent.Write
 	// SetupAge is how old the last check of an isolated namespace may be; zero for the default.
@@ -156,6 +158,8 @@ type Result struct {
 	Seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
 	// Cached are those of Seen that Preflight has taken from the cache.
 	Cached sets.Set[v1alpha1.ObjectKey]
+	// SparedDryRun says that Preflight has used Request.SparesDryRun.
+	SparedDryRun bool
 	// TakesOver says that an object on a shared plane was this instance's child before, or is handed to it. Only Preflight sets it.
 	TakesOver bool
 	// TakesReleased says that the instance takes back data that a policy has kept, and that none of its own would keep. Only Preflight sets it.

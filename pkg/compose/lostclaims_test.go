@@ -139,6 +139,21 @@ spec:
 	}
 }
 
+func TestNoStatefulSetIsSearchedBehindAChildThatIsJustCreated(t *testing.T) {
+	f := newFixture(t, withClaims, map[string]any{"size": "1Gi"})
+	f.installKind(schema.GroupVersionKind{Group: "servers.example.org", Version: "v1", Kind: "Server"}, "Namespaced", "flux")
+	f.program = f.compile(`
+spec:
+  schema: {apiVersion: v1alpha1, kind: Database, group: example.org, spec: {size: string}}
+  resources:
+  - {id: server, target: host, holdsData: true, readyWhen: ["${true}"], template: {apiVersion: servers.example.org/v1, kind: Server, metadata: {name: db, namespace: PROVIDER}, spec: {}}}`)
+	expectStates(t, f.write().Instance, map[string]v1alpha1.State{"server": v1alpha1.StateReady})
+	f.reconcile()
+	if calls := strings.Join(f.providerProxy.Seen(), "\n"); strings.Contains(calls, "statefulsets") || !strings.Contains(calls, "servers") {
+		t.Errorf("got the calls:\n%s", calls)
+	}
+}
+
 // addStatefulSet makes a ready one, as the controller of the child does.
 func (d disks) addStatefulSet(child *unstructured.Unstructured, isOwned bool) *unstructured.Unstructured {
 	d.Helper()

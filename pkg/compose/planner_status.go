@@ -57,7 +57,7 @@ func presetStatus(instance *unstructured.Unstructured, fields map[string]any) {
 // recoversStatus says whether functions have to see the status that they derive from another writer's children. They pass values from
 // child to child through it, and a new instance has none.
 func (p *planner) recoversStatus(plan *engine.Plan) bool {
-	if p.calls.statusRetries >= maxChanges-1 || p.inventory.otherWriter() == "" || !p.showStatus(plan) {
+	if p.scope.request.Program.Pipeline == nil || p.calls.statusRetries >= maxChanges-1 || p.inventory.otherWriter() == "" || !p.showStatus(plan) {
 		return false
 	}
 	p.calls.statusRetries++

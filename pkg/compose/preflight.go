@@ -37,6 +37,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	p := newPreflight(w)
 	ctx = Enter(ctx, PhasePreflight)
 	// Take the rounds of Apply with dry runs. All later steps need their results.
+	spared := w.spareDryRun(plan)
 	plan = w.checkAll(ctx, plan)
 	if err := ctx.Err(); errors.Is(err, context.Canceled) {
 		return nil, err // nobody waits for the answer
@@ -94,6 +95,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	result, err := p.admitted(ctx, plan, slices.Concat(ofHost, warnings, awaited))
 	if err == nil {
 		consent.Ask(result.Instance, needed)
+		result.SparedDryRun = spared
 	}
 	return result, err
 }

@@ -20,9 +20,9 @@ func (p *planner) observeHeldBack(node *NodePlan) {
 		return
 	}
 	var live []*unstructured.Unstructured
-	for key, object := range p.observed {
-		if key.Target == node.Target && key.GroupResource == node.GVR.GroupResource() && isChildOfNode(object, node.ID) {
-			live = append(live, object)
+	for _, key := range p.existingOf(node.ID) {
+		if key.Target == node.Target && key.GroupResource == node.GVR.GroupResource() {
+			live = append(live, p.observed[key])
 		}
 	}
 	if len(live) == 0 {
@@ -36,9 +36,17 @@ func (p *planner) observeHeldBack(node *NodePlan) {
 	p.evaluation.Observe(node.ID, live)
 }
 
-// isChildOfNode is false for the result of a dry run that creates a child.
-func isChildOfNode(object *unstructured.Unstructured, id v1alpha1.NodeID) bool {
-	return object.GetUID() != "" && object.GetLabels()[v1alpha1.LabelNode] == string(id)
+// existingOf are the observed objects with a node's label, without the results of dry runs that create a child.
+func (p *planner) existingOf(id v1alpha1.NodeID) []v1alpha1.ObjectKey {
+	if p.byNode == nil {
+		p.byNode = map[v1alpha1.NodeID][]v1alpha1.ObjectKey{}
+		for key, object := range p.observed {
+			if of, _, _ := unstructured.NestedString(object.Object, "metadata", "labels", v1alpha1.LabelNode); object.GetUID() != "" {
+				p.byNode[v1alpha1.NodeID(of)] = append(p.byNode[v1alpha1.NodeID(of)], key)
+			}
+		}
+	}
+	return p.byNode[id]
 }
 
 func compareAge(a, b *unstructured.Unstructured) int {

@@ -53,6 +53,9 @@ type PlanInput struct {
 	Deleting []v1alpha1.ComposedResource
 	// FromFiles says that an author has supplied the objects. A connection Secret then needs no controller.
 	FromFiles bool
+	// Create returns what a child that doesn't exist is going to be. With it, a simulation needs no plan for each level of dependencies.
+	// May be nil.
+	Create func(node *NodePlan, child int) *unstructured.Unstructured
 
 	// rekeyed are existing children that an answer has returned under these keys, which their rows don't have.
 	rekeyed map[string]v1alpha1.ObjectKey

@@ -65,6 +65,7 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		standIns:   input.StandIns,
 		installed:  input.Installed,
 		read:       input.Read,
+		create:     input.Create,
 		identities: make(map[v1alpha1.ObjectKey]v1alpha1.NodeID),
 		limits:     p.Limits,
 		nodes:      plan.Nodes,
@@ -168,6 +169,9 @@ type planner struct {
 	nodes     []NodePlan
 	// stored is the instance's inventory; nil until it is needed.
 	stored map[v1alpha1.ObjectKey]v1alpha1.ComposedResource
+	// byNode is nil until existingOf needs it.
+	byNode map[v1alpha1.NodeID][]v1alpha1.ObjectKey
+	create func(node *NodePlan, child int) *unstructured.Unstructured
 	// production is nil if the program has no pipeline.
 	production *production
 }
@@ -194,6 +198,11 @@ func (p *planner) visit(node *NodePlan) {
 		return
 	}
 	node.Outcome = Desired
+	for i := range node.Children {
+		if child := &node.Children[i]; p.create != nil && child.Observed == nil {
+			child.Observed = p.create(node, i)
+		}
+	}
 	p.observe(node)
 }
 

@@ -52,6 +52,19 @@ func (l *InstanceController) HostChanged(host v1alpha1.HostKey) {
 	l.checkRecords(func(of v1alpha1.ExportKey) bool { return of.Cluster == host.Cluster })
 }
 
+// HostReturned ends the backoff of the instances that may wait for the administrator's host. Watches tell the others what they have missed.
+func (l *InstanceController) HostReturned() {
+	for _, kind := range l.allKinds() {
+		for _, key := range kind.index.onHost("") {
+			if l.failures.NumRequeues(key)+l.rechecks.NumRequeues(key) > 0 {
+				l.resetBackoff(key)
+				l.enqueue(key, resync)
+			}
+		}
+	}
+	l.checkRecords(allExports)
+}
+
 func (x *index) onHost(host string) (keys []v1alpha1.InstanceKey) {
 	x.mutex.RLock()
 	defer x.mutex.RUnlock()

@@ -97,6 +97,22 @@ func child(name, uid, resourceVersion, consumer, instanceUID string) *unstructur
 	}}}
 }
 
+func TestTheHostsReturnEndsTheBackoffOfFailedInstancesOnly(t *testing.T) {
+	b := newBed()
+	b.stored.put(instance("c", "failed", "failed"))
+	b.stored.put(instance("c", "fine", "fine"))
+	b.start(t, testProgram("v1"))
+	b.idle(t)
+	before := len(b.composer.passes())
+	b.failures.When(testKey("c", "failed"))
+
+	b.HostReturned()
+	b.quiet(t)
+	if got := b.composer.passes()[before:]; len(got) == 0 || slices.ContainsFunc(got, func(pass string) bool { return !strings.HasSuffix(pass, " failed") }) {
+		t.Errorf("got the passes %q", got)
+	}
+}
+
 func TestEveryStoredInstanceHasAPassAtStart(t *testing.T) {
 	b := newBed()
 	b.stored.put(instance("c1", "a", "1"))

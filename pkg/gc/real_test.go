@@ -150,7 +150,7 @@ func newWorld(t testing.TB) *world {
 	w.admin = must(dynamic.NewForConfig(server.Admin))(t)
 	w.namespace = newNamespace(t, server)
 	w.builder = &instance.Builder{
-		NewStore: openStorage(t), Composer: w.composer, Namespaces: instance.NewPlaneNamespaces(w.planes), Locks: &registry.Locks{}, Timeout: time.Minute,
+		NewStore: openStorage(t), Composer: w.composer, Cache: cache, Namespaces: instance.NewPlaneNamespaces(w.planes), Locks: &registry.Locks{}, Timeout: time.Minute,
 		Reads: func(key v1alpha1.InstanceKey, uid types.UID, references []engine.Reference) {
 			if w.running != nil {
 				w.running.WillCompose(key, uid, references)

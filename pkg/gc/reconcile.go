@@ -45,6 +45,8 @@ type reconciler struct {
 	seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
 	// cached are those of them that were in the cache.
 	cached sets.Set[v1alpha1.ObjectKey]
+	// sparedDryRun says that this trial was without a dry run. needsDryRun is set once the write has failed after such a trial.
+	sparedDryRun, needsDryRun bool
 	// throttled are the objects whose changes are answered late.
 	throttled []v1alpha1.ObjectKey
 	// setupAge is compose.Request.SetupAge.
@@ -70,7 +72,7 @@ const tracer = "go.opendefense.cloud/krop"
 // the instance meanwhile.
 func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	// Read the instance from etcd.
-	r.seen, r.providerLost, r.namespace = nil, false, ""
+	r.seen, r.sparedDryRun, r.providerLost, r.namespace = nil, false, false, ""
 	instance, err := r.instances.Get(ctx, r.key)
 	if apierrors.IsNotFound(err) {
 		r.kind.forgetKey(r.key)
@@ -123,7 +125,13 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	}
 
 	// Plan and apply. This also writes the inventory, before any child, and the status.
-	applied, err := r.controller.config.Composer.Apply(ctx, r.request(instance), r.instances)
+	request := r.request(instance)
+	request.SparesDryRun = r.sparedDryRun
+	applied, err := r.controller.config.Composer.Apply(ctx, request, r.instances)
+	if errors.Is(err, compose.ErrNeedsDryRun) {
+		r.needsDryRun = true
+		return r.reconcile(ctx)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -283,6 +291,7 @@ func (r *reconciler) updateLabels(ctx context.Context) error {
 	if err != nil || before == nil {
 		return err
 	}
+	r.controller.config.Cache.Composed(before, after)
 	if r.controller.observed.has(r.key, versionOf(before)) {
 		r.controller.observed.add(r.key, versionOf(after))
 	}

@@ -59,6 +59,9 @@ type hostIdentity struct {
 	cache    *childcache.Cache
 	cacheKey string
 
+	// failed gets a value when a request finds the host down. May be nil.
+	failed chan struct{}
+
 	// passedAt is when the last comparison began, if the host has passed it. Callers for which that is recent enough wait for no other.
 	passedAt atomic.Pointer[time.Time]
 

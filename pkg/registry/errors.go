@@ -67,15 +67,20 @@ func unprocessable(message string) error {
 // CheckSize rejects an object that is larger than the limit, or has too many values, as the result of a patch may have. Status and
 // managedFields don't count, since its author doesn't write them; with them, it must still fit into etcd.
 func CheckSize(limits budget.Limits, bound *budget.Bound, object *unstructured.Unstructured) error {
+	return Refused(ExceededSize(limits, bound, object))
+}
+
+// ExceededSize is the error of CheckSize as a budget.Over.
+func ExceededSize(limits budget.Limits, bound *budget.Bound, object *unstructured.Unstructured) error {
 	all := engine.JSONSize(object.Object)
 	owners, _, _ := unstructured.NestedFieldNoCopy(object.Object, "metadata", "managedFields")
 	if err := limits.Check(bound, all-engine.JSONSize(object.Object["status"])-engine.JSONSize(owners)); err != nil {
-		return Refused(err)
+		return err
 	}
 	if err := limits.Check(budget.Values, values(object.Object)-values(object.Object["status"])-values(owners)); err != nil {
-		return Refused(err)
+		return err
 	}
-	return Refused(limits.Check(budget.StoredBytes, all))
+	return limits.Check(budget.StoredBytes, all)
 }
 
 // values is the number of fields, elements and empty containers, as they are counted in the body of a request.

@@ -41,6 +41,7 @@ type size struct {
 	requests           int           // of a neighbour under load
 	tenants, ingresses int           // workspaces of a platform, and Ingresses of others on its host
 	flood              int           // clients that write without a pause
+	seed               uint64        // of the inputs of width
 	port               int           // the first of the servers'; free ones if zero
 	only               string        // the measures to take; the usual ones if empty
 }
@@ -77,6 +78,7 @@ func main() {
 	flag.IntVar(&much.large.instances, "scale-platform-instances", 50_000, "instances with two children on the host, for the measure scale-platform")
 	flag.IntVar(&much.large.workspaces, "scale-platform-workspaces", 200, "workspaces that share these instances")
 	flag.DurationVar(&much.large.fillTime, "scale-platform-fill", time.Hour, "the most time for ordering these instances; scale-platform goes on with those that it has by then")
+	flag.Uint64Var(&much.seed, "seed", 1, "chooses the inputs of the measure width")
 	flag.IntVar(&much.port, "port", 0, "the first of the ports that servers take; free ones by default")
 	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas; by default "+usual+". kro is all of kro-*. There are: "+strings.Join(names(), ", "))
 	flag.Usage = func() {

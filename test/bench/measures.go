@@ -45,6 +45,7 @@ var measures = []measure{
 	{name: "claims", alone: importedClaims},
 	{name: "platform", alone: platform},
 	{name: "platform-replicated", alone: replicatedPlatform},
+	{name: "width", alone: width},
 	{name: "calls", alone: callsAtOnce},
 	{name: "limits", alone: limits},
 	{name: "scale-children", alone: scaleChildren},

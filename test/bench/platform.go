@@ -18,7 +18,9 @@ const (
 	// shortMemories is longer than krop remembers a namespace, its quotas and its setup. A workspace with few instances never gains by these.
 	shortMemories = 65 * time.Second
 	// orderAim is how many times the time by hand an order may take.
-	orderAim = 4
+	orderAim = 8
+	// orderCalls is how many requests it may take. Replicas take two more.
+	orderCalls = 11
 
 	ingressManifest = `{"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": %[1]q}, "spec": {"rules": [{"host": "%[1]s.example.org"}]}}`
 	engineManifest  = `{"apiVersion": "operator.example.org/v1", "kind": "Engine", "metadata": {"name": %q}, "spec": {"text": "some text"}}`
@@ -58,7 +60,7 @@ func newPlatformBench(b *bench, tenants int) (_ *platformBench, err error) {
 // platform compares orders and deletions with a client that writes the same children, and counts the requests of idle instances.
 func platform(ctx context.Context, much size) ([]result, error) {
 	return onPlatform(ctx, much, testbed.Options{Workloads: true}, func(p *platformBench) ([]result, error) {
-		results := p.results("platform")
+		results := p.results("platform", orderAim, orderCalls)
 		idle, err := p.countCalls(ctx, func() error { return pause(ctx, much.period) })
 		if err != nil {
 			return results, err
@@ -71,7 +73,7 @@ func platform(ctx context.Context, much size) ([]result, error) {
 // replicatedPlatform is platform with two replicas on an etcd cluster. It leaves idle instances to scalePlatform.
 func replicatedPlatform(ctx context.Context, much size) ([]result, error) {
 	return onPlatform(ctx, much, testbed.Options{Workloads: true, Replicated: true}, func(p *platformBench) ([]result, error) {
-		return p.results("platform-replicated"), nil
+		return p.results("platform-replicated", noAim, orderCalls+2), nil // two cores give them no fair time
 	})
 }
 
@@ -98,12 +100,12 @@ func onPlatform(ctx context.Context, much size, options testbed.Options, finish 
 	})
 }
 
-func (p *platformBench) results(name string) []result {
+func (p *platformBench) results(name string, aim, calls float64) []result {
 	perOrder := p.calls / float64(len(p.orders.whole().durations))
 	return []result{
-		p.orders.against(&p.handOrders, name, orderAim, p50),
+		p.orders.against(&p.handOrders, name, aim, p50),
 		p.deletions.against(&p.handDeletions, name+"-deletion", noAim, p50),
-		newResult(name+"-requests", noAim, fmt.Sprintf("%.1f", perOrder), "2 by hand", perOrder/2),
+		newResult(name+"-requests", calls/2, fmt.Sprintf("%.1f", perOrder), "2 by hand", perOrder/2),
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +20,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/test/testbed"
 )
 
 // These tests count krop's calls for an instance with five independent children, in the audit logs of kcp and the host.
@@ -70,6 +72,7 @@ type callCounts map[string]int
 type packScene struct {
 	t               *testing.T
 	provider        actor
+	consumer        testbed.User
 	target          string
 	packs, children dynamic.ResourceInterface
 	requests        func() ([]auditv1.Event, error)
@@ -85,7 +88,7 @@ func newPackScene(t *testing.T, name, target string) *packScene {
 	must(t, bed.Apply(t.Context(), user, packNamespace))
 	consumer := as(t, user)
 	s := &packScene{
-		t: t, provider: as(t, provider), target: target, requests: bed.KCPRequests,
+		t: t, provider: as(t, provider), consumer: user, target: target, requests: bed.KCPRequests,
 		packs:    consumer.Resource(schema.GroupVersionResource{Group: "calls.example.org", Version: "v1", Resource: "packs"}).Namespace(countedNamespace),
 		children: consumer.Resource(configMaps).Namespace(countedNamespace),
 	}
@@ -219,6 +222,10 @@ func TestCallsForFiveChildren(t *testing.T) {
 	must(t, err)
 	s.took("update of all", pack, callCounts{"dry run": 5, "patch": 5})
 
+	_, err = s.packs.Patch(t.Context(), pack.GetName(), mergePatch, []byte(`{"metadata":{"labels":{"team":"a"}}}`), metav1.PatchOptions{})
+	must(t, err)
+	s.took("label", pack, nil)
+
 	s.change(pack, "broken")
 	s.await(pack, "state", "IN_PROGRESS")
 	s.change(pack, "repaired")
@@ -226,7 +233,7 @@ func TestCallsForFiveChildren(t *testing.T) {
 
 	s.publish("second")
 	s.await(pack, "edition", "second")
-	s.took("rollout that changes one child", pack, callCounts{"dry run": 1, "patch": 1})
+	s.took("rollout that changes one child", pack, callCounts{"patch": 1})
 
 	const fromFirst = `"${c0.metadata.name}"`
 	rollOut := func(edition, ofOthers string) {
@@ -243,6 +250,46 @@ func TestCallsForFiveChildren(t *testing.T) {
 
 	s.delete(pack)
 	s.took("delete", nil, callCounts{"delete": 5})
+
+	s.create("one")
+	s.commandsTake("one instance")
+	for i := range 3 {
+		s.create(fmt.Sprint("more-", i))
+	}
+	s.commandsTake("four instances")
+}
+
+// commandRequest matches what -v=6 prints of a request. Those of discovery have a timeout.
+var commandRequest = regexp.MustCompile(`(?m)^.*"Response" verb="(\w+)" url="([^"]*)"`)
+
+// commandsTake counts the requests of each command that lists. None may grow with the instances.
+func (s *packScene) commandsTake(with string) {
+	s.t.Helper()
+	for _, c := range []struct {
+		as   testbed.User
+		line string
+		want int
+	}{
+		{s.consumer, "tree packs -n " + countedNamespace, 2},
+		{s.consumer, "why packs -n " + countedNamespace, 2},
+		{s.provider.user, "catalog " + s.provider.user.Workspace(), 2},
+		{s.provider.user, "instances rgd/packs", 2},
+		{s.provider.user, "consumers rgd/packs", 2},
+		{s.provider.user, "orphans", 1},
+		{s.provider.user, "rollout status rgd/packs --watch=false", 1},
+	} {
+		said, err := bed.Kubectl(c.as).Run(s.t.Context(), strings.Fields("krop "+c.line+" -v=6")...)
+		must(s.t, err)
+		var requests []string
+		for _, found := range commandRequest.FindAllStringSubmatch(said.Stderr, -1) {
+			if !strings.Contains(found[2], "timeout=") {
+				requests = append(requests, found[1]+" "+found[2])
+			}
+		}
+		if len(requests) != c.want {
+			s.t.Errorf("krop %s with %s: got %d requests, want %d:\n%s", c.line, with, len(requests), c.want, strings.Join(requests, "\n"))
+		}
+	}
 }
 
 // A check of the host's identity names no instance. So this test runs alone, and takes the least count of several deletes: krop's

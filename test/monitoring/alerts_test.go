@@ -53,6 +53,8 @@ func TestAlertsFire(t *testing.T) {
 		{"KropStorageFillsUp", samples{size: 6 * gib, quota: 8 * gib}, nil},
 		{"KropStorageFillsUp", samples{size: gib, quota: 0}, nil},
 		{"KropStorageFillsUp", samples{size: 1.75 * gib}, []float64{0.875}},
+		{"KropVolumeFillsUp", samples{"krop_storage_volume_bytes": 8 * gib, "krop_storage_volume_available_bytes": gib}, []float64{0.875}},
+		{"KropVolumeFillsUp", samples{"krop_storage_volume_bytes": 8 * gib, "krop_storage_volume_available_bytes": 2 * gib}, nil},
 		{"KropBackupOld", samples{saved: now - 3*hour, interval: hour}, []float64{3 * hour}},
 		{"KropBackupOld", samples{saved: now - 3*hour, interval: 2 * hour}, nil},
 		{"KropBackupOld", samples{saved: now - 3*hour, saved + `{instance="b"}`: now, interval: hour}, nil},

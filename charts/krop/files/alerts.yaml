@@ -127,6 +127,14 @@ groups:
           summary: krop's etcd has used {{ $value | humanizePercentage }} of its quota
           description: A full etcd rejects writes. If etcd does not report its quota, this alert assumes 2 GiB.
           action: Free space as docs/admin/manage-storage.md describes, and look for large instances that change often.
+      - alert: KropVolumeFillsUp
+        expr: max(1 - krop_storage_volume_available_bytes / krop_storage_volume_bytes) > 0.85
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The volume of krop's embedded etcd is {{ $value | humanizePercentage }} full
+          description: krop ends when it can't write, and does not start again until there is room.
+          action: Enlarge the volume, as docs/admin/manage-storage.md describes.
       - alert: KropBackupOld
         # By job, so that one installation's backups do not hide another's.
         expr: |

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -33,6 +34,8 @@ type kind struct {
 	Schema     string `json:"schema"`
 	schemas    map[string]*spec.Schema
 	managed    bool
+	// resolved is nil until the kind is used.
+	resolved *kro.Kind
 }
 
 // builtin are the stable kinds of Kubernetes.
@@ -103,9 +106,19 @@ func (s *Set) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (kro.
 	if !has {
 		return kro.Kind{}, &kro.KindNotFoundError{Target: target, GVK: gvk, Remedy: remedy}
 	}
-	resolved, err := crdschema.Resolve(known.schemas, known.Schema)
-	if err != nil {
-		return kro.Kind{}, fmt.Errorf("%s: %w", gvk, err)
+	if known.resolved == nil {
+		resolved, err := crdschema.Resolve(known.schemas, known.Schema)
+		if err != nil {
+			return kro.Kind{}, fmt.Errorf("%s: %w", gvk, err)
+		}
+		// With a hash, all resources of the kind share their types. It only has to tell this schema from the others of the process.
+		known.resolved = &kro.Kind{
+			GVR: gvk.GroupVersion().WithResource(known.Resource), Namespaced: known.Namespaced, Schema: resolved, Managed: known.managed,
+			Hash: fmt.Sprint("offline", resolvedSchemas.Add(1)),
+		}
+		s.known[gvk] = known
 	}
-	return kro.Kind{GVR: gvk.GroupVersion().WithResource(known.Resource), Namespaced: known.Namespaced, Schema: resolved, Managed: known.managed}, nil
+	return *known.resolved, nil
 }
+
+var resolvedSchemas atomic.Int64

@@ -19,6 +19,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane/childcache"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 	"go.opendefense.cloud/krop/pkg/storage/fence"
@@ -59,6 +60,8 @@ type Builder struct {
 	NewStore   func(k *kind.Kind, export v1alpha1.ExportKey) (*kind.Store, error)
 	Composer   Composer
 	Namespaces Namespaces
+	// Cache is that of the Composer. May be nil.
+	Cache *childcache.Cache
 	// NamespaceUID is PlaneNamespaces.UID. May be nil: then namespaces of one name are not told apart.
 	NamespaceUID func(ctx context.Context, instance v1alpha1.InstanceKey) (types.UID, error)
 	// Quotas of consumers' namespaces; may be nil: then there are none.

@@ -30,8 +30,6 @@ const MemberName = "krop"
 const (
 	// quotaBytes is the largest database that etcd is tested with.
 	quotaBytes = 8 << 30
-	// defragmentAtStart is how many MiB must be reclaimable for a start to spend time on it.
-	defragmentAtStart = 256
 	// hurryPeriod is how often a starting member is told to elect itself. It ignores that until it knows that it is a member.
 	hurryPeriod = 10 * time.Millisecond
 	// batchInterval is how often etcd looks for writes to put into its database. They are in its log before, so none is lost.
@@ -60,7 +58,9 @@ type EmbeddedConfig struct {
 	// UnsafeNoFsync trades durability for speed. Only for tests.
 	UnsafeNoFsync bool
 
-	quota int64 // zero for quotaBytes
+	quota       int64                  // zero for quotaBytes
+	reclaimable int64                  // zero for worthDefragmenting
+	volume      func() (volume, error) // nil for that of DataDir
 }
 
 // Embedded is a running etcd server. It listens on a unix socket that only this user can reach, and
@@ -68,6 +68,7 @@ type EmbeddedConfig struct {
 type Embedded struct {
 	server    *embed.Etcd
 	calls     *calls
+	volume    func() (volume, error)
 	lock      *fileutil.LockedFile
 	log       zap.AtomicLevel
 	socket    string
@@ -90,7 +91,13 @@ func Start(ctx context.Context, config EmbeddedConfig) (*Embedded, error) {
 	if err != nil {
 		return nil, err
 	}
-	embedded := &Embedded{log: level}
+	embedded := &Embedded{log: level, volume: config.volume}
+	if embedded.volume == nil {
+		embedded.volume = func() (volume, error) { return volumeOf(config.DataDir) }
+	}
+	if !embedded.hasRoomFor(leastRoom) { // etcd would panic
+		return nil, fmt.Errorf("the volume of %s is full: enlarge it, or delete backups on it", config.DataDir)
+	}
 	// A second etcd would take the first one's socket away, and then wait for the database without end.
 	if embedded.lock, err = datadir.Lock(config.DataDir); err != nil {
 		return nil, err
@@ -111,8 +118,8 @@ func Start(ctx context.Context, config EmbeddedConfig) (*Embedded, error) {
 		embedded.Stop()
 		return nil, fmt.Errorf("starting etcd in %s: %w", config.DataDir, err)
 	}
-	if err := embedded.recoverSpace(ctx); err != nil { // it can still be read and backed up
-		klog.FromContext(ctx).Error(err, "the embedded etcd stays full")
+	if err := embedded.recoverSpace(ctx, cmp.Or(config.reclaimable, worthDefragmenting)); err != nil { // it works as before
+		klog.FromContext(ctx).Error(err, "the embedded etcd's database keeps its size")
 	}
 	return embedded, nil
 }
@@ -202,7 +209,6 @@ func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger, isQu
 	cfg.Dir = config.DataDir
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(tolerateEarlyCompaction(logger))
 	cfg.QuotaBackendBytes = cmp.Or(config.quota, quotaBytes)
-	cfg.BootstrapDefragThresholdMegabytes = defragmentAtStart
 	cfg.UnsafeNoFsync = config.UnsafeNoFsync
 	cfg.SnapshotCatchUpEntries, cfg.MaxWalFiles = catchUpEntries, logFiles
 	if !config.UnsafeNoFsync { // a snapshot waits for the disk all the same

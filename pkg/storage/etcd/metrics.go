@@ -34,6 +34,18 @@ var (
 		StabilityLevel: metrics.ALPHA,
 	}, nil)
 
+	volumeGauge = metrics.NewGaugeVec(&metrics.GaugeOpts{
+		Namespace: "krop", Subsystem: "storage", Name: "volume_bytes",
+		Help:           "Size of the volume that has the embedded etcd. Absent with an etcd cluster.",
+		StabilityLevel: metrics.ALPHA,
+	}, nil)
+
+	availableGauge = metrics.NewGaugeVec(&metrics.GaugeOpts{
+		Namespace: "krop", Subsystem: "storage", Name: "volume_available_bytes",
+		Help:           "Room that is left on the volume that has the embedded etcd. Absent with an etcd cluster.",
+		StabilityLevel: metrics.ALPHA,
+	}, nil)
+
 	membersGauge = metrics.NewGaugeVec(&metrics.GaugeOpts{
 		Namespace: "krop", Subsystem: "storage", Name: "members",
 		Help:           "Addresses in --etcd-servers. Absent with the embedded etcd.",
@@ -46,7 +58,9 @@ var (
 		StabilityLevel: metrics.ALPHA,
 	}, nil)
 
-	registerMetrics = sync.OnceFunc(func() { legacyregistry.MustRegister(sizeGauge, quotaGauge, membersGauge, healthyGauge) })
+	registerMetrics = sync.OnceFunc(func() {
+		legacyregistry.MustRegister(sizeGauge, quotaGauge, volumeGauge, availableGauge, membersGauge, healthyGauge)
+	})
 )
 
 // ReportSize keeps the metrics of the database's size and members up to date until ctx ends. Call it for one backend of a process.
@@ -75,6 +89,13 @@ func (b *Backend) measure(ctx context.Context) {
 	}
 	setIfKnown(sizeGauge, size)
 	setIfKnown(quotaGauge, quota)
+	if b.embedded == nil {
+		return
+	}
+	if now, err := b.embedded.volume(); err == nil {
+		volumeGauge.WithLabelValues().Set(float64(now.size))
+		availableGauge.WithLabelValues().Set(float64(now.available))
+	}
 }
 
 func (b *Backend) status(ctx context.Context, endpoint string) (*clientv3.StatusResponse, error) {

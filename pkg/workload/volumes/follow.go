@@ -44,6 +44,8 @@ type Holder struct {
 	Known []v1alpha1.VolumeClaim
 	// MayHaveNewSets says that it has just become ready, or that nothing tells when it does.
 	MayHaveNewSets bool
+	// IsNew says that it was created a moment ago, so that no operator has made anything for it yet.
+	IsNew bool
 }
 
 // state changes with the Pods of the holder. A claim can't go while its Pod stays.
@@ -102,6 +104,7 @@ func (h Holder) sets(ctx context.Context, at plane.Plane, isUnsearched bool) (se
 	switch {
 	case h.Installed != nil: // a watch has found them
 		objects, err = readWhole(ctx, at, h.installedSets())
+	case h.IsNew && !isSet:
 	case isSet || isUnsearched || h.MayHaveNewSets || !areUnchanged(ctx, at, h.Known): // for an operator, this lists all of the namespace
 		objects, err = workload.Behind(ctx, at, h.Instance, workload.Live{Key: h.Key, Object: h.Live}, workloads.StatefulSets)
 	}
