@@ -96,8 +96,8 @@ FUZZ_TIME ?= 5m
 # RACE=1 builds krop and tests with the race detector.
 race = $(filter 1,$(RACE))
 
-# The packages of make test-races: those whose job is concurrency, and the main job, which has all of krop in a process.
-RACE_PACKAGES := $(addprefix ./pkg/,concurrent/... storage/... plane/... apiserver/... gc events budget) ./internal/agent/... ./test/internal/mainjob
+# The packages of make test-races: the main job, which has all of krop in a process, and the queues, locks and caches.
+RACE_PACKAGES := ./test/internal/mainjob $(addprefix ./pkg/,concurrent/... budget/... plane/childcache storage/watchcache storage/leases)
 
 # How long make chaos plays. SEED repeats what a run did, and SKIP leaves out some of it, by name.
 MINUTES ?= 5
@@ -204,7 +204,7 @@ test: packages-at-once = $(if $(race)$(packages-are-named),2,3)
 test: $(if $(needs-servers),build demo-binaries apiserver-binary) $(if $(needs-all-servers),build testbed-binaries) ## Run the tests of all packages, and krop's main job on a real kcp; PACKAGES=./pkg/engine/... runs some, RACE=1 looks for data races
 	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)$(if $(packages-are-named),,|$(E2E_TESTS))'
 
-test-races: ## Run the main job and the tests of the concurrent packages with the race detector; make test RACE=1 runs all, and takes far longer
+test-races: ## Run the main job and the tests of queues, locks and caches with the race detector; make test RACE=1 runs all, and takes far longer
 	@$(MAKE) --no-print-directory RACE=1 build demo-binaries apiserver-binary
 	@hack/races.sh hack/test.sh "$(call import-paths,$(RACE_PACKAGES))" -race $(TEST_FLAGS) -skip '$(LONG_TESTS)|$(E2E_TESTS)'
 

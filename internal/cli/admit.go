@@ -14,7 +14,6 @@ import (
 	"k8s.io/apiserver/pkg/storage/names"
 
 	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
@@ -60,7 +59,7 @@ func highest(size *budget.Bound) budget.Limits {
 
 // overLimit is what a server with these limits says of an object's size; empty if it accepts that.
 func overLimit(limits budget.Limits, size *budget.Bound, object *unstructured.Unstructured) string {
-	if err := registry.ExceededSize(limits, size, object); err != nil {
+	if err := kind.CheckSize(limits, size, object); err != nil {
 		return err.Error()
 	}
 	return ""
