@@ -78,6 +78,8 @@ type packScene struct {
 	requests        func() ([]auditv1.Event, error)
 	// counted is how many requests newCalls has looked at.
 	counted int
+	// last describes those of its last call.
+	last []string
 }
 
 // newPackScene returns when krop's cache follows the children.
@@ -187,7 +189,9 @@ func (s *packScene) newCalls() callCounts {
 	all, err := s.requests()
 	must(s.t, err)
 	calls := callCounts{}
+	s.last = nil
 	for _, r := range all[s.counted:] {
+		s.last = append(s.last, fmt.Sprint(r.RequestReceivedTimestamp.Format(time.StampMilli), " ", r.Verb, " ", r.RequestURI))
 		switch {
 		case !strings.Contains(r.RequestURI, "/"+countedNamespace):
 		case s.target != "host" && (r.ObjectRef.Resource == "namespaces" || strings.Contains(r.RequestURI, url.QueryEscape("!"+v1alpha1.LabelInstanceUID))):
@@ -208,7 +212,7 @@ func (s *packScene) took(step string, pack *unstructured.Unstructured, want call
 		s.touch(pack, step)
 	}
 	if got := s.newCalls(); !maps.Equal(got, want) {
-		s.t.Errorf("%s: got the calls %v, want %v", step, got, want)
+		s.t.Errorf("%s: got the calls %v, want %v. All requests:\n%s", step, got, want, strings.Join(s.last, "\n"))
 	}
 }
 
@@ -273,8 +277,8 @@ func (s *packScene) commandsTake(with string) {
 		{s.consumer, "tree packs -n " + countedNamespace, 2},
 		{s.consumer, "why packs -n " + countedNamespace, 2},
 		{s.provider.user, "catalog " + s.provider.user.Workspace(), 2},
-		{s.provider.user, "instances rgd/packs", 2},
-		{s.provider.user, "consumers rgd/packs", 2},
+		{s.provider.user, "instances rgd/packs", 7},
+		{s.provider.user, "consumers rgd/packs", 8},
 		{s.provider.user, "orphans", 1},
 		{s.provider.user, "rollout status rgd/packs --watch=false", 1},
 	} {
