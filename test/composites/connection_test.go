@@ -76,7 +76,7 @@ func TestConnectionSecretOfPatchesHasTheInstancesName(t *testing.T) {
 	connArrived(consumer, "patched-connection", connUser(host, group))
 }
 
-func TestConnectionSecretOfATemplateIsCopied(t *testing.T) {
+func TestLongConnectionSecretOfATemplateIsCopied(t *testing.T) {
 	provider, consumer, host := scene(t)
 	const group = "template.connection.example.org"
 	blueprint, _ := provider.imported(testdata(t, "connection-template.yaml", "GROUP", group))
@@ -139,7 +139,7 @@ stringData: {password: one}
 `, "krop render -f - --schemas "+managedCRDs+" --function go-templating="+function.Address(), "# connection: in the consumer's workspace", "password: b25l")
 }
 
-func TestConnectionSecretsOfCompositesAreOnTheHost(t *testing.T) {
+func TestLongConnectionSecretsOfCompositesAreOnTheHost(t *testing.T) {
 	provider, consumer, host := nestingScene(t)
 	const group, password = "host.connection.example.org", "get -o jsonpath={.data.password} secret "
 	imported, _ := provider.imported(testdata(t, "connection-host.yaml", "GROUP", group), "--target=host")

@@ -131,7 +131,7 @@ func TestHandoverToAClaim(t *testing.T) {
 	}
 }
 
-func TestHandoverLeavesResourcesInTheirNamespace(t *testing.T) {
+func TestLongHandoverLeavesResourcesInTheirNamespace(t *testing.T) {
 	s := newHandoverScene(t, "handed-namespaced", "Namespaced", v1alpha1.CompositeNamespaced)
 	to, before := s.key(s.name, "default", "books"), s.state()
 	s.store(s.record, to)

@@ -125,7 +125,7 @@ func TestLongMigrateNestedCompositesWithAKillAtEachWrite(t *testing.T) {
 	s.expectTaken("ledger/"+s.name, s.before)
 }
 
-func TestMigrateBackFromAnInstance(t *testing.T) {
+func TestLongMigrateBackFromAnInstance(t *testing.T) {
 	s := newMigrateScene(t, "moved-back", "Namespaced", v1alpha1.CompositeLegacyCluster)
 	s.migrate(s.named() + " --apply")
 	s.consumer.ready("ledger/books")

@@ -99,7 +99,7 @@ func TestAnotherClusterIsLeftAloneUntilItIsAccepted(t *testing.T) {
 	contains(t, us.run(t, "kubectl delete configmaps -l 'note in (moves, waits)'"), "moves-", "waits-") // the old cluster has kept both
 }
 
-func TestAClusterThatIsGoneIsGivenUpByForce(t *testing.T) {
+func TestLongAClusterThatIsGoneIsGivenUpByForce(t *testing.T) {
 	t.Parallel()
 	network, kubeconfig := throughProxy(t)
 	provider.apply(t, secret("gone", kubeconfig)+host("gone", ""))
@@ -120,7 +120,7 @@ func TestAClusterThatIsGoneIsGivenUpByForce(t *testing.T) {
 	contains(t, us.run(t, "kubectl delete configmaps -l 'note in (first, second)'"), "first-", "second-")
 }
 
-func TestAProviderThatIsDeletedLeavesNothingOnItsHost(t *testing.T) {
+func TestLongAProviderThatIsDeletedLeavesNothingOnItsHost(t *testing.T) {
 	t.Parallel()
 	leaving := bed.NewProvider(t, "leaving")
 	must(t, bed.AllowBinding(t.Context(), leaving, testbed.Consumer2))

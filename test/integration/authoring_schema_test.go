@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// TestAuthoringOfAKind shows what a blueprint says of the kind that consumers use.
-func TestAuthoringOfAKind(t *testing.T) {
+// TestLongAuthoringOfAKind shows what a blueprint says of the kind that consumers use.
+func TestLongAuthoringOfAKind(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theAuthors(t)
 	created := consumer.makes(samples, instance("Sample", "whole", map[string]any{"title": "two words", "ports": []any{map[string]any{"name": "http"}}}))

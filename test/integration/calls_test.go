@@ -182,8 +182,8 @@ func (s *packScene) await(pack *unstructured.Unstructured, field, value string) 
 	})
 }
 
-// newCalls counts the calls since it was last asked. It leaves out what the instances of a consumer's namespace share: reads of that
-// namespace, and the search for users' objects that deleted instances have owned.
+// newCalls counts the calls since it was last asked. It leaves out what the instances of a namespace share: reads of that namespace, which
+// krop repeats after some seconds, and the search for users' objects that deleted instances have owned.
 func (s *packScene) newCalls() callCounts {
 	s.t.Helper()
 	all, err := s.requests()
@@ -194,7 +194,7 @@ func (s *packScene) newCalls() callCounts {
 		s.last = append(s.last, fmt.Sprint(r.RequestReceivedTimestamp.Format(time.StampMilli), " ", r.Verb, " ", r.RequestURI))
 		switch {
 		case !strings.Contains(r.RequestURI, "/"+countedNamespace):
-		case s.target != "host" && (r.ObjectRef.Resource == "namespaces" || strings.Contains(r.RequestURI, url.QueryEscape("!"+v1alpha1.LabelInstanceUID))):
+		case r.ObjectRef.Resource == "namespaces", strings.Contains(r.RequestURI, url.QueryEscape("!"+v1alpha1.LabelInstanceUID)):
 		case strings.Contains(r.RequestURI, "dryRun"):
 			calls["dry run"]++
 		default:

@@ -54,7 +54,7 @@ func (a actor) soonRunsKrop(succeeds bool, want string, args ...string) {
 	})
 }
 
-func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
+func TestLongAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 	t.Parallel()
 	provider, consumer := newMarket(t, "market")
 	const ldapGroup = "cn=ops/eu,dc=example"

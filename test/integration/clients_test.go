@@ -67,7 +67,7 @@ func TestInformerOfClientGoWorksUnmodified(t *testing.T) {
 	eventually(t, "a deletion is told of", func() error { return seen.saw("deleted", "before") })
 }
 
-func TestListComesInPages(t *testing.T) {
+func TestLongListComesInPages(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "pages")
 	for i := range 5 {
@@ -103,9 +103,9 @@ func TestUsersCannotWriteStatusOrForgeMarks(t *testing.T) {
 	must(t, fieldIs(patched, "hello", "status", "text"))
 }
 
-// TestManyWritersOfOneInstanceAgree has writers change one instance at once: all writes count, and the children
+// TestLongManyWritersOfOneInstanceAgree has writers change one instance at once: all writes count, and the children
 // end up as the last one wants them.
-func TestManyWritersOfOneInstanceAgree(t *testing.T) {
+func TestLongManyWritersOfOneInstanceAgree(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "writers")
 	consumer.create(bundle("busy", nil))

@@ -24,9 +24,9 @@ const (
 	hasty = 1
 )
 
-// TestChildrenOfASelectionStayWhileItsClaimComesAndGoes has kcp answer lists that lack objects which are there: after
+// TestLongChildrenOfASelectionStayWhileItsClaimComesAndGoes has kcp answer lists that lack objects which are there: after
 // a claim was accepted again, it shows them one by one.
-func TestChildrenOfASelectionStayWhileItsClaimComesAndGoes(t *testing.T) {
+func TestLongChildrenOfASelectionStayWhileItsClaimComesAndGoes(t *testing.T) {
 	t.Parallel()
 	provider := theOffers(t)
 	provider.kubectl("apply", "-f", testdata("mirrors.yaml"))

@@ -13,7 +13,7 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-func TestGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
+func TestLongGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
 	t.Parallel()
 	gitopsHelmUpgradesAndRollsBackAnInstance(t, newGitopsScene(t, gitopsConsumer, "plain"))
 }
@@ -31,7 +31,7 @@ func gitopsHelmUpgradesAndRollsBackAnInstance(t *testing.T, s gitopsScene) {
 	s.awaitsEnd(s.configMap("one"))
 }
 
-func TestGitOpsANewInstanceIsNeverTakenForReady(t *testing.T) {
+func TestLongGitOpsANewInstanceIsNeverTakenForReady(t *testing.T) {
 	t.Parallel()
 	gitopsANewInstanceIsNeverTakenForReady(t, newGitopsScene(t, gitopsConsumer, "unready"))
 }
@@ -158,7 +158,7 @@ func TestLongGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
 	c.kubectl("delete", "apibinding", "cards")
 }
 
-func TestGitOpsReplacingAnInstanceCausesNoWarning(t *testing.T) {
+func TestLongGitOpsReplacingAnInstanceCausesNoWarning(t *testing.T) {
 	t.Parallel()
 	gitopsReplacingAnInstanceCausesNoWarning(t, newGitopsScene(t, gitopsConsumer, "replaced"))
 }

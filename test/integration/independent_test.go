@@ -111,7 +111,7 @@ func TestAnotherTenantCanNotVoidAUsage(t *testing.T) {
 	consumer.isProtected(bundles, "used", "says Usage needed")
 }
 
-func TestUsagesProtectWhileTheirExportCanNotBeRead(t *testing.T) {
+func TestLongUsagesProtectWhileTheirExportCanNotBeRead(t *testing.T) {
 	alone(t)
 	consumer := newConsumer(t, "unreadusage")
 	consumer.declaresUse("reason: it is audited")

@@ -144,7 +144,7 @@ func TestNarrowClaimHidesOtherSecrets(t *testing.T) {
 	}
 }
 
-func TestNarrowClaimIsShownFirstAndChangedInPlace(t *testing.T) {
+func TestLongNarrowClaimIsShownFirstAndChangedInPlace(t *testing.T) {
 	t.Parallel()
 	s := newLoginScene(t, "narrow-changes")
 	s.provider.kubectl("create", "clusterrolebinding", "binder", "--clusterrole="+loginExport+":bind", "--user="+string(s.consumer.user))
@@ -172,7 +172,7 @@ func TestNarrowClaimIsShownFirstAndChangedInPlace(t *testing.T) {
 	s.keeps(configMaps, notes)
 }
 
-func TestNarrowClaimHoldsBackARevisionThatReads(t *testing.T) {
+func TestLongNarrowClaimHoldsBackARevisionThatReads(t *testing.T) {
 	t.Parallel()
 	s := newLoginScene(t, "narrow-reads")
 	s.bind(ownSecrets)

@@ -40,7 +40,7 @@ func reporting(provider actor) string {
 	return "- {name: report, function: reporter}"
 }
 
-func TestPageShowsOperationsAndTheirRuns(t *testing.T) {
+func TestLongPageShowsOperationsAndTheirRuns(t *testing.T) {
 	t.Parallel()
 	const markup = "<b>nettles</b>"
 	c := newChore(t, "weeding")

@@ -112,7 +112,7 @@ func TestOwnerReferencesFollowThePolicyOfADeletion(t *testing.T) {
 	}
 }
 
-func TestOwnerReferencesWaitForFinalizersAndPausesButNotInACycle(t *testing.T) {
+func TestLongOwnerReferencesWaitForFinalizersAndPausesButNotInACycle(t *testing.T) {
 	t.Parallel()
 	a := newConsumer(t, "foreground")
 	top := a.createOwned(bundles, "top")
@@ -194,7 +194,7 @@ func TestLongOwnerReferencesThatKropCanNotFollowGetAWarningAndDeleteNothing(t *t
 	a.staysWithOwners(bundles, "dangling", 1)
 }
 
-func TestOwnerReferencesAfterARestartOnlyDeleteForWhatWasSeen(t *testing.T) {
+func TestLongOwnerReferencesAfterARestartOnlyDeleteForWhatWasSeen(t *testing.T) {
 	alone(t)
 	a := newConsumer(t, "ownersrestart")
 	for _, name := range []string{"protected", "unseen", "later"} {
@@ -223,7 +223,7 @@ func TestOwnerReferencesAfterARestartOnlyDeleteForWhatWasSeen(t *testing.T) {
 }
 
 // kcp leaves an object alone while it doesn't know the kind of one owner. So only krop can have removed the other reference.
-func TestOwnerReferencesToADeletedInstanceDoNotWaitForKcp(t *testing.T) {
+func TestLongOwnerReferencesToADeletedInstanceDoNotWaitForKcp(t *testing.T) {
 	t.Parallel()
 	a := newConsumer(t, "sweptowners")
 	unknown := bundle("unknown", nil)
@@ -235,7 +235,7 @@ func TestOwnerReferencesToADeletedInstanceDoNotWaitForKcp(t *testing.T) {
 	a.delete(configMaps, "owned")
 }
 
-func TestOwnerReferencesCrossAPIsAndLeaveNestedInstancesToTheirParent(t *testing.T) {
+func TestLongOwnerReferencesCrossAPIsAndLeaveNestedInstancesToTheirParent(t *testing.T) {
 	t.Parallel()
 	a := newGrower(t, "nestedowners")
 	a.grows("oak", "text")

@@ -36,7 +36,7 @@ func TestLongAnInstanceWaitsForANameThatIsTakenTwoLevelsBelow(t *testing.T) {
 	})
 }
 
-func TestThePlanOfABlueprintOfKroNamesTheImport(t *testing.T) {
+func TestLongThePlanOfABlueprintOfKroNamesTheImport(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "kro.yaml")
 	must(t, os.WriteFile(file, []byte("apiVersion: kro.run/v1alpha1\nkind: ResourceGraphDefinition\nmetadata: {name: apps}\n"), 0o600))

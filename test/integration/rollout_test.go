@@ -224,8 +224,8 @@ func (o *offering) staysBehind(t *testing.T, moved string) {
 	}
 }
 
-// TestAFewHealthyInstancesFollowAtOnce also goes back, pauses, and goes on.
-func TestAFewHealthyInstancesFollowAtOnce(t *testing.T) {
+// TestLongAFewHealthyInstancesFollowAtOnce also goes back, pauses, and goes on.
+func TestLongAFewHealthyInstancesFollowAtOnce(t *testing.T) {
 	t.Parallel()
 	o := newOffering(t, "Raft", "rafts", newUser(t, "rafters"))
 	o.fill(t, 3)
@@ -259,8 +259,8 @@ func field(object *unstructured.Unstructured, path ...string) any {
 	return value
 }
 
-// TestUsersChooseTheRevisionOfTheirInstances has them go forwards and backwards, with both strategies.
-func TestUsersChooseTheRevisionOfTheirInstances(t *testing.T) {
+// TestLongUsersChooseTheRevisionOfTheirInstances has them go forwards and backwards, with both strategies.
+func TestLongUsersChooseTheRevisionOfTheirInstances(t *testing.T) {
 	t.Parallel()
 	o := newOffering(t, "Boat", "boats", newUser(t, "boaters"))
 	o.fill(t, 2)

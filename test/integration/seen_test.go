@@ -43,7 +43,7 @@ func TestDescribeTellsWhatHappenedToChildren(t *testing.T) {
 	eventually(t, "an adoption is told", func() error { return consumer.describes("bundle", "kept", "Adopted", "existed before") })
 }
 
-func TestDescribeTellsWhyChildrenAreMissing(t *testing.T) {
+func TestLongDescribeTellsWhyChildrenAreMissing(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "lacks")
 	consumer.create(bundle("lacking", nil))
@@ -96,7 +96,7 @@ func (a actor) describes(kind, name, reason, message string) error {
 	return fmt.Errorf("no event %s with %s in: %s", reason, message, events)
 }
 
-func TestMetricsTellWhatWasDone(t *testing.T) {
+func TestLongMetricsTellWhatWasDone(t *testing.T) {
 	alone(t) // other tests would raise the counters too
 	_, consumer := theOffers(t), newConsumer(t, "measures")
 	before := scrape(t)

@@ -17,7 +17,7 @@ func openUI(t *testing.T, user testbed.User, flags ...string) *browser.Page {
 	return browser.Open(t, browser.ServeUI(t, filepath.Join(checkout, "bin", "krop"), bed.Kubeconfig(user), flags...))
 }
 
-func TestPageShowsWhatAnInstanceWaitsFor(t *testing.T) {
+func TestLongPageShowsWhatAnInstanceWaitsFor(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "pictures")
 	page := openUI(t, consumer.user)
@@ -46,7 +46,7 @@ func TestPageShowsWhatAnInstanceWaitsFor(t *testing.T) {
 	page.See("button", "1 ACTIVE")
 }
 
-func TestPageShowsBlueprintsAndTheirRevisions(t *testing.T) {
+func TestLongPageShowsBlueprintsAndTheirRevisions(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "counted")
 	consumer.create(bundle("one", nil))

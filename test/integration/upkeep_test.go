@@ -31,7 +31,7 @@ func childless(name, kind string, resources ...any) *unstructured.Unstructured {
 	}}
 }
 
-func TestPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
+func TestLongPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
 	t.Parallel()
 	provider := theOffers(t)
 	_, err := provider.Resource(blueprints).Create(t.Context(), childless("keepsakes", "Keepsake"), metav1.CreateOptions{})

@@ -59,7 +59,7 @@ func TestEditsThatWouldDeleteADatabaseAreRejected(t *testing.T) {
 	s.wantDatabase(before)
 }
 
-func TestSwitchingMetricsOffMakesAnOrphanOfTheDatabase(t *testing.T) {
+func TestLongSwitchingMetricsOffMakesAnOrphanOfTheDatabase(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "switched")
 	s.offer(postgres, withMetrics("true")...)
