@@ -30,7 +30,8 @@ func (w *work) loneUpdate(plan *engine.Plan) (attempt, bool) {
 			state := w.inventory.child(child.Key)
 			return state.err != nil || state.delay != nil
 		}
-		return node.Err != nil || node.Outcome != engine.Desired && node.Outcome != engine.Ignored || slices.ContainsFunc(node.Children, isFailed)
+		isDecided := node.Outcome == engine.Desired || node.Outcome == engine.Ignored
+		return node.Err != nil || !isDecided || slices.ContainsFunc(node.Children, isFailed)
 	}
 	return a, !slices.ContainsFunc(plan.Nodes, isUncertain) && !w.restsOnAll(plan) // as after a restore
 }

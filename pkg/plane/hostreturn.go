@@ -37,7 +37,8 @@ func (h *hostIdentity) onReturn(ctx context.Context, returned func()) {
 			}
 		}
 		wasDown, err := isDown, h.verify(ctx, time.Now())
-		if isDown = err != nil && !errors.Is(err, ErrHostNotPinned); wasDown && !isDown {
+		isDown = err != nil && !errors.Is(err, ErrHostNotPinned)
+		if wasDown && !isDown {
 			returned()
 		}
 	}

@@ -46,12 +46,14 @@ func TestTheReturnOfTheHostIsNoticedOnceAndSoon(t *testing.T) {
 		}
 		expect := func(after time.Duration, want int32, what string) {
 			t.Helper()
-			if time.Sleep(after); returns.Load() != want {
+			time.Sleep(after)
+			if returns.Load() != want {
 				t.Errorf("%s: %d returns, want %d", what, returns.Load(), want)
 			}
 		}
 
-		if expect(time.Minute, 0, "at rest"); host.comparisons.Load() != 0 {
+		expect(time.Minute, 0, "at rest")
+		if host.comparisons.Load() != 0 {
 			t.Error("the host is asked although nothing has failed")
 		}
 		write()

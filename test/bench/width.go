@@ -52,7 +52,8 @@ func width(ctx context.Context, much size) (_ []result, err error) {
 	var samples []*sample
 	for _, row := range w.rows {
 		taken := slices.DeleteFunc(slices.Clone(row.samples), func(s *sample) bool { return len(s.turns) == 0 })
-		if samples = append(samples, taken...); len(taken) == 2 {
+		samples = append(samples, taken...)
+		if len(taken) == 2 {
 			results = append(results, row.growth())
 		}
 	}
