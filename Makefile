@@ -45,7 +45,7 @@ export LONG_NODE_TESTS ?= $(if $(long-is-narrowed),,ArgoCD|OpenTofu)
 LONG_JOBS ?= 2
 long-packages = $(call named,$(call import-paths,$(LONG_PACKAGES)))
 long-others = $(filter-out $(long-packages),$(call named,$(call import-paths,$(LONG_TESTS_IN))))
-long-first = $(filter %/integration %/composites %/hosts %/absence %/agent %/upgrade,$(long-others))
+long-first = $(filter %/integration %/absence %/agent %/upgrade,$(long-others))
 long-pattern = $(if $(filter file,$(origin LONG_TESTS)),.,$(LONG_TESTS))
 long-parts = $(long-first:%=%=$(LONG_TESTS)) $(long-packages:%=%=$(long-pattern)) $(patsubst %,%=$(LONG_TESTS),$(filter-out $(long-first),$(long-others)))
 
@@ -95,9 +95,6 @@ FUZZ_TIME ?= 5m
 
 # RACE=1 builds krop and tests with the race detector.
 race = $(filter 1,$(RACE))
-
-# The packages of make test-races: the main job, which has all of krop in a process, and the queues, locks and caches.
-RACE_PACKAGES := ./test/internal/mainjob $(addprefix ./pkg/,concurrent/... budget/... plane/childcache storage/watchcache storage/leases)
 
 # How long make chaos plays. SEED repeats what a run did, and SKIP leaves out some of it, by name.
 MINUTES ?= 5
@@ -203,10 +200,6 @@ run-tests = $(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(1))"
 test: packages-at-once = $(if $(race)$(packages-are-named),2,3)
 test: $(if $(needs-servers),build demo-binaries apiserver-binary) $(if $(needs-all-servers),build testbed-binaries) ## Run the tests of all packages, and krop's main job on a real kcp; PACKAGES=./pkg/engine/... runs some, RACE=1 looks for data races
 	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)$(if $(packages-are-named),,|$(E2E_TESTS))'
-
-test-races: ## Run the main job and the tests of queues, locks and caches with the race detector; make test RACE=1 runs all, and takes far longer
-	@$(MAKE) --no-print-directory RACE=1 build demo-binaries apiserver-binary
-	@hack/races.sh hack/test.sh "$(call import-paths,$(RACE_PACKAGES))" -race $(TEST_FLAGS) -skip '$(LONG_TESTS)|$(E2E_TESTS)'
 
 # These tests measure no heap, so they and their commands may use memory instead of processor time. The test bed exempts krop's servers.
 test-e2e: export SAVE_CPU = $(if $(race),,1)
@@ -325,6 +318,6 @@ help: ## List these commands
 		/^[a-z0-9-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: demo-binaries apiserver-binary test-e2e test-faults test-coverage etcd-binary node-check node-images test-node \
-	kro-binary demo playground playground-binary playground-clean build image release ui chromium tunnels kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-races test-long test-unit fuzz chaos bench verify update vulnerabilities \
+	kro-binary demo playground playground-binary playground-clean build image release ui chromium tunnels kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update vulnerabilities \
 	docs docs-preview verify-links verify-docs verify-lint verify-scripts verify-ui verify-modules update-modules \
 	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated verify-reference update-reference help

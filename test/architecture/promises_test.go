@@ -32,8 +32,8 @@ var promiseTests = []struct{ about, folder, name string }{
 
 func TestCIRunsATestOfEachPromise(t *testing.T) {
 	const verifyRest = "\n" + `make verify "${patient[@]/#/--assume-old=}"` + "\n"
-	if !anyFileHas(t, "../../.ci/run", "\nmake test\nmake test-races\nmake test-e2e\n") || !anyFileHas(t, "../../.ci/run", verifyRest) {
-		t.Error(".ci/run does not run all of make test, make test-races, make test-e2e and make verify")
+	if !anyFileHas(t, "../../.ci/run", "\nmake test RACE=1\nmake test-e2e\n") || !anyFileHas(t, "../../.ci/run", verifyRest) {
+		t.Error(".ci/run does not run all of make test with the race detector, make test-e2e and make verify")
 	}
 	if !anyFileHas(t, "../../.ci/run", "\n"+`wait "$checks" || { cat "$log" && exit 1; }`) {
 		t.Error(".ci/run ignores the checks that run beside the tests")

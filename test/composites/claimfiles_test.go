@@ -41,7 +41,7 @@ func TestClaimsApplyAsSavedAndSelectTheirComposition(t *testing.T) {
 	consumer.await("get configmap new -o jsonpath={.data.seen}", `["red",`)
 }
 
-func TestLongAnInstanceThatAnEditLeavesWithoutACompositionKeepsItsChildren(t *testing.T) {
+func TestAnInstanceThatAnEditLeavesWithoutACompositionKeepsItsChildren(t *testing.T) {
 	const group = "edited.example.org"
 	provider, consumer, _ := scene(t)
 	provider.offer(importMemos(provider, group, "red"), consumer)

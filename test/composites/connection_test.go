@@ -76,7 +76,7 @@ func TestConnectionSecretOfPatchesHasTheInstancesName(t *testing.T) {
 	connArrived(consumer, "patched-connection", connUser(host, group))
 }
 
-func TestLongConnectionSecretOfATemplateIsCopied(t *testing.T) {
+func TestConnectionSecretOfATemplateIsCopied(t *testing.T) {
 	provider, consumer, host := scene(t)
 	const group = "template.connection.example.org"
 	blueprint, _ := provider.imported(testdata(t, "connection-template.yaml", "GROUP", group))
@@ -92,7 +92,7 @@ func TestLongConnectionSecretOfATemplateIsCopied(t *testing.T) {
 	consumer.run("get secret late -o jsonpath={.data}", `{"port":"NTQzMg=="}`)
 }
 
-func TestLongConnectionDetailsOfANestedCompositeReachItsParent(t *testing.T) {
+func TestConnectionDetailsOfANestedCompositeReachItsParent(t *testing.T) {
 	provider, consumer, host := nestingScene(t)
 	const inner, outer = "inner.connection.example.org", "outer.connection.example.org"
 	provider.offer(testdata(t, "connection-patches.yaml", "GROUP", inner, "SCOPE", "Cluster", "Login", "InnerLogin"), provider, consumer)
@@ -139,7 +139,7 @@ stringData: {password: one}
 `, "krop render -f - --schemas "+managedCRDs+" --function go-templating="+function.Address(), "# connection: in the consumer's workspace", "password: b25l")
 }
 
-func TestLongConnectionSecretsOfCompositesAreOnTheHost(t *testing.T) {
+func TestConnectionSecretsOfCompositesAreOnTheHost(t *testing.T) {
 	provider, consumer, host := nestingScene(t)
 	const group, password = "host.connection.example.org", "get -o jsonpath={.data.password} secret "
 	imported, _ := provider.imported(testdata(t, "connection-host.yaml", "GROUP", group), "--target=host")

@@ -131,7 +131,7 @@ func TestHandoverToAClaim(t *testing.T) {
 	}
 }
 
-func TestLongHandoverLeavesResourcesInTheirNamespace(t *testing.T) {
+func TestHandoverLeavesResourcesInTheirNamespace(t *testing.T) {
 	s := newHandoverScene(t, "handed-namespaced", "Namespaced", v1alpha1.CompositeNamespaced)
 	to, before := s.key(s.name, "default", "books"), s.state()
 	s.store(s.record, to)
@@ -140,7 +140,7 @@ func TestLongHandoverLeavesResourcesInTheirNamespace(t *testing.T) {
 	s.expectTaken("ledger/books", before)
 }
 
-func TestLongHandoverOfANestedComposite(t *testing.T) {
+func TestHandoverOfANestedComposite(t *testing.T) {
 	s := newHandoverScene(t, "handed-nested", "Cluster", v1alpha1.CompositeLegacyCluster)
 	s.provider.run("krop bind --timeout=2m " + s.provider.user.Workspace() + ":ledgers." + s.name + ".example.org")
 	s.provider.offer(testdata(t, "handover-parent.yaml", "NAME", s.name), s.consumer)

@@ -126,7 +126,7 @@ func TestTwoConsumersWithOneNameShareNothing(t *testing.T) {
 	}
 }
 
-func TestLongANestedCompositeHasItsRootsLabelsAndItsOwnSiblings(t *testing.T) {
+func TestANestedCompositeHasItsRootsLabelsAndItsOwnSiblings(t *testing.T) {
 	provider, consumer, host := nestingScene(t)
 	inner, outer := grantingAPI("Wing"), grantingAPI("Manor")
 	inner.scope = "Cluster"

@@ -44,7 +44,7 @@ func TestMigrateAClaim(t *testing.T) {
 	s.expectTaken("ledger/books", s.before)
 }
 
-func TestLongMigrateANamespacedCompositeThatItsConsumerApplies(t *testing.T) {
+func TestMigrateANamespacedCompositeThatItsConsumerApplies(t *testing.T) {
 	s := newMigrateScene(t, "moved-namespaced", "Namespaced", v1alpha1.CompositeNamespaced)
 	folder := t.TempDir()
 	s.migrate(s.named()+" --apply --instances-dir "+folder, "Give the files to the consumers")
@@ -56,7 +56,7 @@ func TestLongMigrateANamespacedCompositeThatItsConsumerApplies(t *testing.T) {
 	s.migrate("", "it has arrived")
 }
 
-func TestLongMigrateAClusterCompositeOnceCrossplaneHasPausedIt(t *testing.T) {
+func TestMigrateAClusterCompositeOnceCrossplaneHasPausedIt(t *testing.T) {
 	s := newMigrateScene(t, "moved-cluster", "Cluster", v1alpha1.CompositeCluster)
 	refs := s.host.run("get -o jsonpath={.spec.crossplane.resourceRefs} " + s.composite)
 	s.host.run(`patch --type=json -p [{"op":"remove","path":"/spec/crossplane/resourceRefs/2"}] ` + s.composite)
@@ -74,7 +74,7 @@ func TestLongMigrateAClusterCompositeOnceCrossplaneHasPausedIt(t *testing.T) {
 	s.expectTaken("ledger/"+s.name, s.before)
 }
 
-func TestLongMigrateUnnamedResourcesOfACompositeWithoutAClaim(t *testing.T) {
+func TestMigrateUnnamedResourcesOfACompositeWithoutAClaim(t *testing.T) {
 	s := newMigrateScene(t, "moved-unnamed", "Cluster", v1alpha1.CompositeLegacyCluster)
 	s.host.pipe(s.running, "annotate -f - crossplane.io/composition-resource-name-")
 	s.refuses(s.named(), `has the key "resource-0", but the pipeline returns "database"`)
@@ -87,7 +87,7 @@ func TestLongMigrateUnnamedResourcesOfACompositeWithoutAClaim(t *testing.T) {
 
 const onlyForTakeovers = `{{ fail "a call lacks the nested status" }}` // the plan tries a new instance
 
-func TestLongMigrateNestedCompositesWithAKillAtEachWrite(t *testing.T) {
+func TestMigrateNestedCompositesWithAKillAtEachWrite(t *testing.T) {
 	s := newMigrateScene(t, "moved-nested", "Cluster", v1alpha1.CompositeLegacyCluster)
 	s.provider.run("krop bind --timeout=2m --name " + s.name + " " + s.provider.user.Workspace() + ":ledgers." + s.name + ".example.org")
 	s.provider.offer(testdata(t, "handover-parent.yaml", "NAME", s.name, onlyForTakeovers, ""), s.consumer)
@@ -125,7 +125,7 @@ func TestLongMigrateNestedCompositesWithAKillAtEachWrite(t *testing.T) {
 	s.expectTaken("ledger/"+s.name, s.before)
 }
 
-func TestLongMigrateBackFromAnInstance(t *testing.T) {
+func TestMigrateBackFromAnInstance(t *testing.T) {
 	s := newMigrateScene(t, "moved-back", "Namespaced", v1alpha1.CompositeLegacyCluster)
 	s.migrate(s.named() + " --apply")
 	s.consumer.ready("ledger/books")
@@ -186,7 +186,7 @@ spec:
 	}
 }
 
-func TestLongMigrateRefusesAnotherClusterThanTheHost(t *testing.T) {
+func TestMigrateRefusesAnotherClusterThanTheHost(t *testing.T) {
 	s := newMigrateScene(t, "moved-elsewhere", "Cluster", v1alpha1.CompositeCluster)
 	s.host = newConsumer(t) // a workspace is a cluster too
 	s.host.run("apply --server-side -f " + managedCRDs)
@@ -200,7 +200,7 @@ func TestLongMigrateRefusesAnotherClusterThanTheHost(t *testing.T) {
 	s.provider.fails("", "get secret "+composite.HandoverName(s.key(s.name, "", "far").String()), "NotFound")
 }
 
-func TestLongMigrateWritesFilesWithoutTheRightToCreate(t *testing.T) {
+func TestMigrateWritesFilesWithoutTheRightToCreate(t *testing.T) {
 	s := newMigrateScene(t, "moved-by-file", "Cluster", v1alpha1.CompositeCluster)
 	helper := newConsumer(t)
 	s.provider.apply(`apiVersion: rbac.authorization.k8s.io/v1
@@ -221,7 +221,7 @@ rules:
 	s.expectTaken("ledger/"+s.name, s.before)
 }
 
-func TestLongMigrateAClaimThatWasAppliedTooEarly(t *testing.T) {
+func TestMigrateAClaimThatWasAppliedTooEarly(t *testing.T) {
 	s := newMigrateScene(t, "moved-early", "Namespaced", v1alpha1.CompositeLegacyCluster)
 	s.editBlueprint("external-name: {{ $xr.metadata.name }}", "external-name: "+s.name)
 	s.consumer.fails(s.manifest("Ledger", "spec: {}"), "create -f -", "Conflict", "in use by a running resource")
@@ -232,7 +232,7 @@ func TestLongMigrateAClaimThatWasAppliedTooEarly(t *testing.T) {
 	s.expectTaken("ledger/books", s.before)
 }
 
-func TestLongMigrateReservesAllInstancesFirst(t *testing.T) {
+func TestMigrateReservesAllInstancesFirst(t *testing.T) {
 	s := newMigrateScene(t, "moved-batch", "Cluster", v1alpha1.CompositeCluster)
 	second := s.addComposite("Ledger", "Cluster", "second", "crossplane: {resourceRefs: [{apiVersion: "+s.group+"/v1, kind: Database, name: moved-second}]}")
 	s.host.apply("apiVersion: " + s.group + "/v1\nkind: Database\nspec: {forProvider: {region: north}}\nmetadata: {name: moved-second, " +

@@ -25,13 +25,13 @@ func (s *migrateScene) expectSecretMoves(instance, old string) {
 	s.host.run("get -o jsonpath={.metadata.uid}({.metadata.ownerReferences}){.data.drawn} "+secret, uid+"()b25l")
 }
 
-func TestLongMigrateTheSecretOfAComposite(t *testing.T) {
+func TestMigrateTheSecretOfAComposite(t *testing.T) {
 	s := newMigrateScene(t, "moved-secret", "Namespaced", v1alpha1.CompositeLegacyCluster)
 	s.editBlueprint(`"resources":[`, `"resources":[`+detailsResource("krop-details")+",")
 	s.expectSecretMoves("ledger/books", s.source+" "+s.composite)
 }
 
-func TestLongMigrateTheSecretOfANestedComposite(t *testing.T) {
+func TestMigrateTheSecretOfANestedComposite(t *testing.T) {
 	s := newMigrateScene(t, "details-nested", "Cluster", v1alpha1.CompositeLegacyCluster)
 	s.editBlueprint(`"resources":[`, `"resources":[`+detailsResource("krop-details")+",", `"name":"string"`, `"name":"string","namespace":"string"`)
 	s.provider.run("krop bind --timeout=2m --name " + s.name + " " + s.provider.user.Workspace() + ":ledgers." + s.name + ".example.org")

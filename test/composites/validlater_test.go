@@ -49,7 +49,7 @@ func TestAPatchedChildWaitsForItsSiblingAndMistakesAreRejected(t *testing.T) {
 	consumer.run("delete --timeout=2m safe/vault")
 }
 
-func TestLongPlaceholdersWaitUntilNothingMoreCanCome(t *testing.T) {
+func TestPlaceholdersWaitUntilNothingMoreCanCome(t *testing.T) {
 	provider, consumer, _ := nestingScene(t)
 	for _, file := range []string{"later-inner.yaml", "later-template.yaml"} {
 		provider.offer(testdata(t, file, "GROUP", "placeholders.example.org"), consumer, provider)

@@ -78,7 +78,7 @@ spec:
 	provider.fails(t, strings.Replace(rockets, "[eu, us]", "[eu]", 1), "kubectl apply -f -", `the user of the Host "eu" may not get, list`)
 }
 
-func TestLongAnOperatorConfinesKropToNamespaces(t *testing.T) {
+func TestAnOperatorConfinesKropToNamespaces(t *testing.T) {
 	t.Parallel()
 	us.run(t, "kubectl create namespace one; kubectl create namespace two")
 	kubeconfig := accountOnSecond(t, "confined", "--namespaces=one,two")

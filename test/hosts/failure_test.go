@@ -50,7 +50,7 @@ func TestAHostThatIsDownDelaysNoOtherAndComesBack(t *testing.T) {
 	provider.run(t, "kubectl delete rgd relays; kubectl delete host far")
 }
 
-func TestLongRotatedCredentialsArePickedUp(t *testing.T) {
+func TestRotatedCredentialsArePickedUp(t *testing.T) {
 	t.Parallel()
 	provider.apply(t, secret("rotated", accountOnSecond(t, "old", ""))+host("rotated", ""))
 	keys := api{"Key", "{names: [rotated]}", "default"}
@@ -99,7 +99,7 @@ func TestAnotherClusterIsLeftAloneUntilItIsAccepted(t *testing.T) {
 	contains(t, us.run(t, "kubectl delete configmaps -l 'note in (moves, waits)'"), "moves-", "waits-") // the old cluster has kept both
 }
 
-func TestLongAClusterThatIsGoneIsGivenUpByForce(t *testing.T) {
+func TestAClusterThatIsGoneIsGivenUpByForce(t *testing.T) {
 	t.Parallel()
 	network, kubeconfig := throughProxy(t)
 	provider.apply(t, secret("gone", kubeconfig)+host("gone", ""))
@@ -120,7 +120,7 @@ func TestLongAClusterThatIsGoneIsGivenUpByForce(t *testing.T) {
 	contains(t, us.run(t, "kubectl delete configmaps -l 'note in (first, second)'"), "first-", "second-")
 }
 
-func TestLongAProviderThatIsDeletedLeavesNothingOnItsHost(t *testing.T) {
+func TestAProviderThatIsDeletedLeavesNothingOnItsHost(t *testing.T) {
 	t.Parallel()
 	leaving := bed.NewProvider(t, "leaving")
 	must(t, bed.AllowBinding(t.Context(), leaving, testbed.Consumer2))

@@ -21,7 +21,7 @@ func equal(t *testing.T, got, want string) {
 func words(table string) string { return strings.Join(strings.Fields(table), " ") }
 
 // The second cluster has no controllers, so a Deployment there is not ready until the test says so.
-func TestLongTheApplicationLeavesAHostThatIsThenRemoved(t *testing.T) {
+func TestTheApplicationLeavesAHostThatIsThenRemoved(t *testing.T) {
 	t.Parallel()
 	const (
 		move     = "krop move rgd/applications root:consumer/default/shop --timeout=90s "
@@ -168,7 +168,7 @@ func TestAConsumerCannotWriteAMove(t *testing.T) {
 	equal(t, consumer.run(t, "kubectl get tent tent"+place), "[eu]")
 }
 
-func TestLongAMoveLabelsANamespaceThatWasMadeByHand(t *testing.T) {
+func TestAMoveLabelsANamespaceThatWasMadeByHand(t *testing.T) {
 	t.Parallel()
 	vans := api{kind: "Van", hosts: "{names: [eu, us], namespaces: Isolated}"}
 	vans.offer(t, consumer)

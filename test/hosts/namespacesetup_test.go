@@ -14,7 +14,7 @@ func houseRules(data string) string {
 	return "{apiVersion: v1, kind: ConfigMap, metadata: {name: rules}, data: {" + data + "}}"
 }
 
-func TestLongInstancesAndBlueprintsShareTheSetupOfANamespace(t *testing.T) {
+func TestInstancesAndBlueprintsShareTheSetupOfANamespace(t *testing.T) {
 	t.Parallel()
 	const rewritten = ", {apiVersion: v1, kind: LimitRange, metadata: {name: sizes}, spec: {limits: [{type: Container, max: {cpu: 2000m}}]}}"
 	flats := withSetup("Flat", "tier: one, dropped: stays", houseRules("noise: low, pets: none")+rewritten)

@@ -110,7 +110,7 @@ func TestConsumersHaveTheirOwnNamespaces(t *testing.T) {
 	contains(t, report.String(), `unused: namespace "`+first+`" on host `)
 }
 
-func TestLongOrphansNameTheirHost(t *testing.T) {
+func TestOrphansNameTheirHost(t *testing.T) {
 	t.Parallel()
 	strays := api{"Stray", "{names: [us]}", "default"}
 	strays.offer(t, consumer)

@@ -23,7 +23,7 @@ type platform struct {
 	provider, consumer, neighbour, host actor
 }
 
-func TestLongAPlatformsOrdersTakeFewRequestsAndItsTenantsPayForTheirMemory(t *testing.T) {
+func TestAPlatformsOrdersTakeFewRequestsAndItsTenantsPayForTheirMemory(t *testing.T) {
 	t.Parallel()
 	own := fixture.Start(t, testbed.Options{Workloads: true, KropFlags: []string{"--resync=1000h"}})
 	as := func(user testbed.User) actor { return actor(own.Kubeconfig(user)) }

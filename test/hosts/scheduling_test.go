@@ -7,7 +7,7 @@ import (
 // placeOf prints the revision and the Host of an instance.
 const placeOf = "kubectl get %s -o jsonpath='[{.status.composition.graphRevision} {.status.composition.host}]'"
 
-func TestLongOnlyNewInstancesAvoidAnUnschedulableHost(t *testing.T) {
+func TestOnlyNewInstancesAvoidAnUnschedulableHost(t *testing.T) {
 	t.Parallel()
 	provider.apply(t, secret("full", toSecond(t))+host("full", ""))
 	berths := api{kind: "Berth"}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestLongAHostThatWasGivenUpKeepsItsIdentityWhileInstancesAreOnIt(t *testing.T) {
+func TestAHostThatWasGivenUpKeepsItsIdentityWhileInstancesAreOnIt(t *testing.T) {
 	t.Parallel()
 	const giveUp = "kubectl annotate host heir krop.opendefense.cloud/force-delete=true; kubectl delete host heir"
 	first := secret("heir", toSecond(t))

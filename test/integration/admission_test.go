@@ -308,7 +308,7 @@ func TestAnApplyThatCreatesNeedsTheVerbCreate(t *testing.T) {
 }
 
 // docs/reference/differences.md says so. Once this fails, krop can pass on the warnings about children.
-func TestLongKcpDropsTheWarningsAboutClaimedObjects(t *testing.T) {
+func TestKcpDropsTheWarningsAboutClaimedObjects(t *testing.T) {
 	t.Parallel()
 	consumer := newConsumer(t, "child-warnings")
 	must(t, bed.Apply(t.Context(), consumer.user, readTestdata(t, "admission/children.yaml")))

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-func TestLongScaleAndSelectableFieldsWorkInAllVersions(t *testing.T) {
+func TestScaleAndSelectableFieldsWorkInAllVersions(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "alike-scales")
 	provider.publishesPools("Herd", "    apiVersion: v1alpha1", "    apiVersion: v1\n    previousVersions: [{apiVersion: v1alpha1, spec: {size: integer}}]")
@@ -40,7 +40,7 @@ func TestLongScaleAndSelectableFieldsWorkInAllVersions(t *testing.T) {
 	}
 }
 
-func TestLongAWatchEndsBeforeItWouldLackANewField(t *testing.T) {
+func TestAWatchEndsBeforeItWouldLackANewField(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "alike-watches")
 	provider.publishesPools("Pond")
@@ -65,7 +65,7 @@ func TestLongAWatchEndsBeforeItWouldLackANewField(t *testing.T) {
 }
 
 // kcp labels one namespace after the other for the claim, and the binding is Ready before it has finished.
-func TestLongTheFirstCreatesAfterBindingWork(t *testing.T) {
+func TestTheFirstCreatesAfterBindingWork(t *testing.T) {
 	t.Parallel()
 	const count = 30
 	provider, consumer := theOffers(t), newUser(t, "alike-early")
@@ -92,7 +92,7 @@ func TestLongTheFirstCreatesAfterBindingWork(t *testing.T) {
 	}
 }
 
-func TestLongAGroupThatNoClaimCanNameIsExplained(t *testing.T) {
+func TestAGroupThatNoClaimCanNameIsExplained(t *testing.T) {
 	t.Parallel()
 	provider := newProvider(t, "alike-short")
 	kubectl := bed.Kubectl(provider.user)

@@ -39,8 +39,8 @@ var (
 	}
 )
 
-// TestLongAReadyApplicationIsNotWrittenAgain has one application whose Job stays, and one whose Job is deleted as soon as it is done.
-func TestLongAReadyApplicationIsNotWrittenAgain(t *testing.T) {
+// TestAReadyApplicationIsNotWrittenAgain has one application whose Job stays, and one whose Job is deleted as soon as it is done.
+func TestAReadyApplicationIsNotWrittenAgain(t *testing.T) {
 	alone(t)
 	restart := resyncEverySecond(t)
 	consumer := newApplicationConsumer(t, "quietapps")

@@ -19,8 +19,8 @@ func sampleWith(name string, fields map[string]any) *unstructured.Unstructured {
 // list is never nil, which would be null.
 func list(values ...any) []any { return append([]any{}, values...) }
 
-// TestLongAuthoringOfMarkers shows each marker by what it makes of an instance, or what it refuses.
-func TestLongAuthoringOfMarkers(t *testing.T) {
+// TestAuthoringOfMarkers shows each marker by what it makes of an instance, or what it refuses.
+func TestAuthoringOfMarkers(t *testing.T) {
 	t.Parallel()
 	_, consumer := theAuthors(t)
 	t.Run("required", func(t *testing.T) {

@@ -72,7 +72,7 @@ spec:
       data: {watering: '${sprinkler.spec.settings.mode} ${sprinkler.spec.?schedule.orValue("never")}'}
 `
 
-func TestLongAuthoringOfPluralAndNull(t *testing.T) {
+func TestAuthoringOfPluralAndNull(t *testing.T) {
 	alone(t) // until a new CRD is established, kcp has no OpenAPI for the shared workspace
 	provider, consumer, prickles := theOffers(t), newUser(t, "cactus-keeper"), authored("prickles")
 	provider.submits(sprinklerCRD, true)

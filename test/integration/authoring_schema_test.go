@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// TestLongAuthoringOfAKind shows what a blueprint says of the kind that consumers use.
-func TestLongAuthoringOfAKind(t *testing.T) {
+// TestAuthoringOfAKind shows what a blueprint says of the kind that consumers use.
+func TestAuthoringOfAKind(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theAuthors(t)
 	created := consumer.makes(samples, instance("Sample", "whole", map[string]any{"title": "two words", "ports": []any{map[string]any{"name": "http"}}}))
@@ -133,8 +133,8 @@ func conditionsOf(t *testing.T, consumer actor, created *unstructured.Unstructur
 	})
 }
 
-// TestLongAuthoringOfAClusterScopedKind has instances without a namespace own children in namespaces.
-func TestLongAuthoringOfAClusterScopedKind(t *testing.T) {
+// TestAuthoringOfAClusterScopedKind has instances without a namespace own children in namespaces.
+func TestAuthoringOfAClusterScopedKind(t *testing.T) {
 	alone(t) // until a new CRD is established, kcp has no OpenAPI for the shared workspace
 	provider, consumer := theAuthors(t)
 	created := consumer.makes(estates, instance("Estate", "manor", map[string]any{"space": "manor-house"}))

@@ -9,8 +9,8 @@ import (
 
 var larders = authored("larders")
 
-// TestLongAuthoringWithVariablesAndOptionalParts follows one instance from its creation to its deletion.
-func TestLongAuthoringWithVariablesAndOptionalParts(t *testing.T) {
+// TestAuthoringWithVariablesAndOptionalParts follows one instance from its creation to its deletion.
+func TestAuthoringWithVariablesAndOptionalParts(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "larderer")
 	blueprint := readTestdata(t, "larders.yaml")

@@ -54,7 +54,7 @@ func (a actor) soonRunsKrop(succeeds bool, want string, args ...string) {
 	})
 }
 
-func TestLongAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
+func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 	t.Parallel()
 	provider, consumer := newMarket(t, "market")
 	const ldapGroup = "cn=ops/eu,dc=example"
@@ -94,7 +94,7 @@ func TestLongAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 	consumer.soonRunsKrop(false, "--offer-to", "catalog", "root:market")
 }
 
-func TestLongBindAlsoBindsWhatAnOfferingNeeds(t *testing.T) {
+func TestBindAlsoBindsWhatAnOfferingNeeds(t *testing.T) {
 	t.Parallel()
 	bakery, consumer := newMarket(t, "bakery")
 	dairy := as(t, bed.NewConsumer(t, "dairy"))
@@ -141,7 +141,7 @@ func TestLongBindAlsoBindsWhatAnOfferingNeeds(t *testing.T) {
 	consumer.runsKrop(true, "root:bakery\nroot:dairy\n:", "__complete", "catalog", "")
 }
 
-func TestLongCreateOrdersAnInstanceAndSaysWhyItWaits(t *testing.T) {
+func TestCreateOrdersAnInstanceAndSaysWhyItWaits(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "diner")
 	soups := provider.sells("Soup", `spec: {recipe: string, bowls: "integer | maximum=9", extras: {herbs: "[]string"}}`,

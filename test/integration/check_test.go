@@ -206,9 +206,9 @@ func (d *damage) repair() {
 	d.consumer.patch(trios, "replaced", `{"spec":{"size":2}}`)
 }
 
-// TestLongCheckNamesWhatIsStoredAndNotServed has krop check read a copy of krop's storage with one instance more, as if krop's
+// TestCheckNamesWhatIsStoredAndNotServed has krop check read a copy of krop's storage with one instance more, as if krop's
 // cache lacked it.
-func TestLongCheckNamesWhatIsStoredAndNotServed(t *testing.T) {
+func TestCheckNamesWhatIsStoredAndNotServed(t *testing.T) {
 	alone(t)
 	consumer := newConsumer(t, "unserved")
 	made := consumer.create(bundle("served", nil))

@@ -52,7 +52,7 @@ spec:
       data: {user: app, token: "${schema.spec.?token}"}
 `
 
-func TestLongChildrenAreWhatTheBlueprintSays(t *testing.T) {
+func TestChildrenAreWhatTheBlueprintSays(t *testing.T) {
 	t.Parallel()
 	provider, consumer, badges := theOffers(t), newUser(t, "badge-holder"), authored("badges")
 	accounts := corev1.SchemeGroupVersion.WithResource("serviceaccounts")

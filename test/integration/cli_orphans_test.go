@@ -72,7 +72,7 @@ func TestCommandsShowAndDeleteAnOrphan(t *testing.T) {
 	must(t, nothingOf(made, provider))
 }
 
-func TestLongCheckNamesHostChildrenOfALostStorage(t *testing.T) {
+func TestCheckNamesHostChildrenOfALostStorage(t *testing.T) {
 	t.Parallel()
 	host := theHost(t)
 	host.kubectl("create", "configmap", "of-a-lost-storage")

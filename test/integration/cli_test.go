@@ -63,7 +63,7 @@ func TestCommandLineShowsWhatAnInstanceWaitsFor(t *testing.T) {
 	eventually(t, "krop why says that it is ready", func() error { return consumer.isTold("bundle/waits", "is ready") })
 }
 
-func TestLongCommandLineShowsNestedInstances(t *testing.T) {
+func TestCommandLineShowsNestedInstances(t *testing.T) {
 	t.Parallel()
 	consumer := newGrower(t, "climbs")
 	consumer.grows("ash", "hello")

@@ -7,7 +7,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-func TestLongCommandLineTakesAChildOrABlueprint(t *testing.T) {
+func TestCommandLineTakesAChildOrABlueprint(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "puzzled")
 	provider.publish("riddles", "Riddle", configMapOn(v1alpha1.TargetProvider),

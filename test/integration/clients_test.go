@@ -67,7 +67,7 @@ func TestInformerOfClientGoWorksUnmodified(t *testing.T) {
 	eventually(t, "a deletion is told of", func() error { return seen.saw("deleted", "before") })
 }
 
-func TestLongListComesInPages(t *testing.T) {
+func TestListComesInPages(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "pages")
 	for i := range 5 {
@@ -103,9 +103,9 @@ func TestUsersCannotWriteStatusOrForgeMarks(t *testing.T) {
 	must(t, fieldIs(patched, "hello", "status", "text"))
 }
 
-// TestLongManyWritersOfOneInstanceAgree has writers change one instance at once: all writes count, and the children
+// TestManyWritersOfOneInstanceAgree has writers change one instance at once: all writes count, and the children
 // end up as the last one wants them.
-func TestLongManyWritersOfOneInstanceAgree(t *testing.T) {
+func TestManyWritersOfOneInstanceAgree(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "writers")
 	consumer.create(bundle("busy", nil))

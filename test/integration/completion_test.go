@@ -2,7 +2,7 @@ package integration
 
 import "testing"
 
-func TestLongNamesCompleteWhateverTheScopeOfTheirKind(t *testing.T) {
+func TestNamesCompleteWhateverTheScopeOfTheirKind(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "typist")
 	const rule = `{id: rule, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.metadata.name}", namespace: default}}}`

@@ -90,7 +90,7 @@ func TestANamespaceStaysWhileAnotherInstanceKeepsSomethingInIt(t *testing.T) {
 	}
 }
 
-func TestLongAParentKeepsTheNamespaceInWhichANestedInstanceHasRetainedData(t *testing.T) {
+func TestAParentKeepsTheNamespaceInWhichANestedInstanceHasRetainedData(t *testing.T) {
 	t.Parallel()
 	p := newPlainly(t, "cellars")
 	p.offer("Jar", `{id: jam, target: host, shared: true, deletionPolicy: Retain, template: {apiVersion: v1, kind: Secret, metadata: {namespace: "${schema.spec.place}", name: jam}}}`)
@@ -104,7 +104,7 @@ func TestLongAParentKeepsTheNamespaceInWhichANestedInstanceHasRetainedData(t *te
 	p.host.prints("Secret", "get", "secrets", "-n=cellar", "-o=jsonpath={.items[*].kind}")
 }
 
-func TestLongANamespaceThatIsTakenBackStaysForTheReleasedDataInIt(t *testing.T) {
+func TestANamespaceThatIsTakenBackStaysForTheReleasedDataInIt(t *testing.T) {
 	t.Parallel()
 	p := newPlainly(t, "attics")
 	const attic = `{id: spaceON, target: ON, naming: {exact: true}, template: {apiVersion: v1, kind: Namespace, metadata: {name: "${schema.spec.place.split('-')[0]}"}}},
@@ -121,7 +121,7 @@ func TestLongANamespaceThatIsTakenBackStaysForTheReleasedDataInIt(t *testing.T) 
 	}
 }
 
-func TestLongTheClaimsThatAStatefulSetLeavesAreOrphans(t *testing.T) {
+func TestTheClaimsThatAStatefulSetLeavesAreOrphans(t *testing.T) {
 	t.Parallel()
 	p := newPlainly(t, "barns")
 	const barn = `{id: store, target: host, template: {apiVersion: apps/v1, kind: StatefulSet, metadata: {namespace: default, name: barn}, spec: {
@@ -151,7 +151,7 @@ func TestLongTheClaimsThatAStatefulSetLeavesAreOrphans(t *testing.T) {
 	p.host.prints("", claims...)
 }
 
-func TestLongAnEditThatDropsAnUnknownCustomResourceNeedsAConsent(t *testing.T) {
+func TestAnEditThatDropsAnUnknownCustomResourceNeedsAConsent(t *testing.T) {
 	t.Parallel()
 	p := newPlainly(t, "motors")
 	must(t, bed.Apply(t.Context(), p.provider.user, `

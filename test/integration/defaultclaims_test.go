@@ -35,7 +35,7 @@ spec:
 `
 )
 
-func TestLongBindingsWidenOnlyOnRequest(t *testing.T) {
+func TestBindingsWidenOnlyOnRequest(t *testing.T) {
 	t.Parallel()
 	s, admin := newLoginScene(t, "by-default"), as(t, testbed.Admin)
 	s.consumer.appliesBinding(fmt.Sprintf(loginBindingV1alpha1, s.provider.user.Workspace()))

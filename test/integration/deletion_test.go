@@ -37,8 +37,8 @@ func TestInstanceIsRefusedInNamespaceThatIsNotThere(t *testing.T) {
 	}
 }
 
-// TestLongClaimOnNamespacesIsNeededToCreate and not to change what was created while it was accepted.
-func TestLongClaimOnNamespacesIsNeededToCreate(t *testing.T) {
+// TestClaimOnNamespacesIsNeededToCreate and not to change what was created while it was accepted.
+func TestClaimOnNamespacesIsNeededToCreate(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "unseen")
 	consumer.create(bundle("before", nil))
@@ -57,7 +57,7 @@ func TestLongClaimOnNamespacesIsNeededToCreate(t *testing.T) {
 	must(t, consumer.has(configMaps, "before", "changed", "data", "text"))
 }
 
-func TestLongInstanceIsRefusedInTerminatingNamespace(t *testing.T) {
+func TestInstanceIsRefusedInTerminatingNamespace(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "terminating")
 	held := newInstanceIn(t, consumer, "ending", "held")
@@ -146,9 +146,9 @@ func TestASuccessorOfABindingTakesOverInstancesAndChildren(t *testing.T) {
 	}
 }
 
-// TestLongABindingIsReplacedAtOnce deletes the old binding as docs/consumers/bind-an-api.md says, before krop can have made the new one an owner of the
+// TestABindingIsReplacedAtOnce deletes the old binding as docs/consumers/bind-an-api.md says, before krop can have made the new one an owner of the
 // children. Without orphaning, kcp would delete most of them.
-func TestLongABindingIsReplacedAtOnce(t *testing.T) {
+func TestABindingIsReplacedAtOnce(t *testing.T) {
 	t.Parallel()
 	theOffers(t)
 	consumer := newConsumer(t, "replaces")

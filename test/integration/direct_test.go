@@ -12,8 +12,8 @@ import (
 // frontProxy is the common name of the proxy that the test bed's krop lets name users.
 const frontProxy = "kcp-front-proxy"
 
-// TestLongUsersComeDirectlyOnceTheConsumerAcceptsTheClaim asks krop itself, as somebody who doesn't come through kcp.
-func TestLongUsersComeDirectlyOnceTheConsumerAcceptsTheClaim(t *testing.T) {
+// TestUsersComeDirectlyOnceTheConsumerAcceptsTheClaim asks krop itself, as somebody who doesn't come through kcp.
+func TestUsersComeDirectlyOnceTheConsumerAcceptsTheClaim(t *testing.T) {
 	t.Parallel()
 	consumer := newConsumer(t, "direct") // its binding is Ready without the claim
 	consumer.create(bundle("reached", nil))

@@ -65,7 +65,7 @@ func TestAnEditCanNotDeleteDataByANewDependency(t *testing.T) {
 	provider.submits(reading("true"), true) // the volume only waits for the UID
 }
 
-func TestLongARenamedResourceKeepsItsChildren(t *testing.T) {
+func TestARenamedResourceKeepsItsChildren(t *testing.T) {
 	t.Parallel()
 	provider, consumer, sheds := theOffers(t), newUser(t, "renamer"), authored("sheds")
 	// Each plane has a resource whose id is the prefix and a digit.
@@ -125,7 +125,7 @@ func TestLongARenamedResourceKeepsItsChildren(t *testing.T) {
 	moves(skipper, 5, "first")
 }
 
-func TestLongAChangedDefaultDeletesNoDataWhenTheSameFileReplacesAnInstance(t *testing.T) {
+func TestAChangedDefaultDeletesNoDataWhenTheSameFileReplacesAnInstance(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "replacer")
 	defaulting := func(text string) string {

@@ -8,7 +8,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-func TestLongExportIdentityThatIsLostIsReported(t *testing.T) {
+func TestExportIdentityThatIsLostIsReported(t *testing.T) {
 	t.Parallel()
 	s := newLoginScene(t, "identity-lost")
 	s.bind(ownSecrets)

@@ -24,9 +24,9 @@ const (
 	hasty = 1
 )
 
-// TestLongChildrenOfASelectionStayWhileItsClaimComesAndGoes has kcp answer lists that lack objects which are there: after
+// TestChildrenOfASelectionStayWhileItsClaimComesAndGoes has kcp answer lists that lack objects which are there: after
 // a claim was accepted again, it shows them one by one.
-func TestLongChildrenOfASelectionStayWhileItsClaimComesAndGoes(t *testing.T) {
+func TestChildrenOfASelectionStayWhileItsClaimComesAndGoes(t *testing.T) {
 	t.Parallel()
 	provider := theOffers(t)
 	provider.kubectl("apply", "-f", testdata("mirrors.yaml"))

@@ -95,7 +95,7 @@ func TestWhatAnInstanceReadsByNameIsFollowed(t *testing.T) {
 	isUntouched(t, consumer.get(configMaps, "follows"))
 }
 
-func TestLongWhatIsReadOnTheHostIsFollowed(t *testing.T) {
+func TestWhatIsReadOnTheHostIsFollowed(t *testing.T) {
 	t.Parallel()
 	_, consumer, _ := theReaders(t)
 	host := as(t, testbed.Host)
@@ -151,8 +151,8 @@ func TestWhatASelectorPicksIsFollowed(t *testing.T) {
 	consumer.awaitsField(readers, "selects", []any{"two"}, "status", "keys")
 }
 
-// TestLongAChainOfInstancesFollowsItsFirstLink has an instance read the child of another, which reads too.
-func TestLongAChainOfInstancesFollowsItsFirstLink(t *testing.T) {
+// TestAChainOfInstancesFollowsItsFirstLink has an instance read the child of another, which reads too.
+func TestAChainOfInstancesFollowsItsFirstLink(t *testing.T) {
 	t.Parallel()
 	_, consumer, _ := theReaders(t)
 	consumer.makes(readers, instance("Reader", "second", map[string]any{"settings": "first-valued"}))

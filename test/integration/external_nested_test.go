@@ -10,8 +10,8 @@ import (
 // gazes are instances that read a leaf. Their provider is one who has bound leaves already.
 var gazes = layer{branches.provider, nestedResource("gazes"), "Gaze"}
 
-// TestLongAnInstanceThatAnotherReadsIsFollowed has krop serve what is read, too: nobody's admission marks it for kcp.
-func TestLongAnInstanceThatAnotherReadsIsFollowed(t *testing.T) {
+// TestAnInstanceThatAnotherReadsIsFollowed has krop serve what is read, too: nobody's admission marks it for kcp.
+func TestAnInstanceThatAnotherReadsIsFollowed(t *testing.T) {
 	t.Parallel()
 	must(t, gazesReady())
 	user := bed.NewConsumer(t, "gazes")

@@ -28,8 +28,8 @@ func (a actor) applies(manifest string) {
 	must(a.t, err)
 }
 
-// TestLongWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly is about requests: each step is seen in what kubectl has applied.
-func TestLongWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly(t *testing.T) {
+// TestWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly is about requests: each step is seen in what kubectl has applied.
+func TestWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly(t *testing.T) {
 	t.Parallel()
 	provider, consumer, _ := theReaders(t)
 	consumer.applies(reader("waits", map[string]any{"settings": "waits", "prices": "waits"}))
@@ -57,8 +57,8 @@ func TestLongWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly(t *testing.T) {
 	must(t, consumer.has(configMaps, "waits-priced", "10", "data", "price"))
 }
 
-// TestLongASelectionOfTheProvidersIsAList has it grow and shrink, and one of its objects keep the others waiting.
-func TestLongASelectionOfTheProvidersIsAList(t *testing.T) {
+// TestASelectionOfTheProvidersIsAList has it grow and shrink, and one of its objects keep the others waiting.
+func TestASelectionOfTheProvidersIsAList(t *testing.T) {
 	t.Parallel()
 	provider, consumer, _ := theReaders(t)
 	onShelf := map[string]string{"shelf": "top"}

@@ -23,7 +23,7 @@ func gitopsAnInstanceWaitsForTheNamespaceOfAnother(t *testing.T, s gitopsScene) 
 	s.hasRange("one", "a")
 }
 
-func TestLongGitOpsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T) {
+func TestGitOpsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T) {
 	t.Parallel()
 	gitopsOneCommitCorrectsAnObjectAndAddsItsReader(t, newGitopsScene(t, gitopsConsumer, "stale"))
 }
@@ -39,7 +39,7 @@ func gitopsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T, s gitopsScene
 	s.hasRange("web", "1")
 }
 
-func TestLongGitOpsARenamedInstanceWaitsForTheNameOfItsChild(t *testing.T) {
+func TestGitOpsARenamedInstanceWaitsForTheNameOfItsChild(t *testing.T) {
 	t.Parallel()
 	gitopsARenamedInstanceWaitsForTheNameOfItsChild(t, newGitopsScene(t, gitopsConsumer, "renamed"))
 }
@@ -101,7 +101,7 @@ func gitopsASetIsDeletedInAnyOrder(t *testing.T, s gitopsScene) {
 	s.awaitsEnd(set)
 }
 
-func TestLongGitOpsADroppedInstanceKeepsItsChildrenWhileItIsUsed(t *testing.T) {
+func TestGitOpsADroppedInstanceKeepsItsChildrenWhileItIsUsed(t *testing.T) {
 	t.Parallel()
 	gitopsADroppedInstanceKeepsItsChildrenWhileItIsUsed(t, newGitopsScene(t, gitopsConsumer, "dropped"))
 }

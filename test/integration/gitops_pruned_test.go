@@ -7,7 +7,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-func TestLongAPrunedBlueprintIsEditedRolledBackAndKept(t *testing.T) {
+func TestAPrunedBlueprintIsEditedRolledBackAndKept(t *testing.T) {
 	t.Parallel()
 	slips := strings.NewReplacer("cards", "slips", "Card", "Slip")
 	first := waitingForOthers(slips.Replace(gitopsBlueprint("", "schema.spec.text")))

@@ -13,7 +13,7 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-func TestLongGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
+func TestGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
 	t.Parallel()
 	gitopsHelmUpgradesAndRollsBackAnInstance(t, newGitopsScene(t, gitopsConsumer, "plain"))
 }
@@ -31,7 +31,7 @@ func gitopsHelmUpgradesAndRollsBackAnInstance(t *testing.T, s gitopsScene) {
 	s.awaitsEnd(s.configMap("one"))
 }
 
-func TestLongGitOpsANewInstanceIsNeverTakenForReady(t *testing.T) {
+func TestGitOpsANewInstanceIsNeverTakenForReady(t *testing.T) {
 	t.Parallel()
 	gitopsANewInstanceIsNeverTakenForReady(t, newGitopsScene(t, gitopsConsumer, "unready"))
 }
@@ -52,7 +52,7 @@ func gitopsANewInstanceIsNeverTakenForReady(t *testing.T, s gitopsScene) {
 	s.fluxSyncs(s.instance("Net", "two", "wait: false"))
 }
 
-func TestLongGitOpsToolsWaitForAPausedChange(t *testing.T) {
+func TestGitOpsToolsWaitForAPausedChange(t *testing.T) {
 	t.Parallel()
 	gitopsToolsWaitForAPausedChange(t, newGitopsScene(t, gitopsConsumer, "paused"))
 }
@@ -77,7 +77,7 @@ func gitopsToolsWaitForAPausedChange(t *testing.T, s gitopsScene) {
 	s.hasRange("one", "2")
 }
 
-func TestLongGitOpsFluxFailsEarlyForAFailedInstance(t *testing.T) {
+func TestGitOpsFluxFailsEarlyForAFailedInstance(t *testing.T) {
 	t.Parallel()
 	gitopsFluxFailsEarlyForAFailedInstance(t, newGitopsScene(t, gitopsConsumer, "failed"))
 }
@@ -110,7 +110,7 @@ spec:
 `, moreFields, expression)
 }
 
-func TestLongGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
+func TestGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
 	t.Parallel()
 	p := newGitopsScene(t, gitopsProvider, "rollout")
 	good, broken := gitopsBlueprint("", "schema.spec.text"), gitopsBlueprint("", "string(int(schema.spec.text))")
@@ -158,7 +158,7 @@ func TestLongGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
 	c.kubectl("delete", "apibinding", "cards")
 }
 
-func TestLongGitOpsReplacingAnInstanceCausesNoWarning(t *testing.T) {
+func TestGitOpsReplacingAnInstanceCausesNoWarning(t *testing.T) {
 	t.Parallel()
 	gitopsReplacingAnInstanceCausesNoWarning(t, newGitopsScene(t, gitopsConsumer, "replaced"))
 }

@@ -73,8 +73,8 @@ func TestHostThatIsDown(t *testing.T) {
 	poll.Within(hostReturns).Succeeds(t, func() error { return consumer.has(rigs, "before", "again", "status", "token") })
 }
 
-// TestLongHostThatHangsDoesNotHoldUpLabels has the loop and a request wait for the host meanwhile.
-func TestLongHostThatHangsDoesNotHoldUpLabels(t *testing.T) {
+// TestHostThatHangsDoesNotHoldUpLabels has the loop and a request wait for the host meanwhile.
+func TestHostThatHangsDoesNotHoldUpLabels(t *testing.T) {
 	alone(t)
 	consumer := newRigger(t, "hosthangs")
 	consumer.createRig("steady", nil)
@@ -97,9 +97,9 @@ func TestLongHostThatHangsDoesNotHoldUpLabels(t *testing.T) {
 	}
 }
 
-// TestLongKropThatIsStartedWithoutItsHost leaves what is on the host alone, says what is missing, and goes on where it
+// TestKropThatIsStartedWithoutItsHost leaves what is on the host alone, says what is missing, and goes on where it
 // was once it has the host again.
-func TestLongKropThatIsStartedWithoutItsHost(t *testing.T) {
+func TestKropThatIsStartedWithoutItsHost(t *testing.T) {
 	alone(t)
 	provider, consumer, host := theRigs(t), newRigger(t, "hostless"), theHost(t)
 	created := consumer.createRig("waits", nil)

@@ -76,7 +76,7 @@ func (a actor) declaresUse(fields string) {
 		`, of: {apiVersion: test.example.org/v1alpha1, kind: Bundle, resourceRef: {namespace: default, name: used}}}}`)
 }
 
-func TestLongLowerLimitsStopNeitherRevisionsNorDeletes(t *testing.T) {
+func TestLowerLimitsStopNeitherRevisionsNorDeletes(t *testing.T) {
 	alone(t)
 	provider, owner, other := theOffers(t), newUser(t, "granger"), newUser(t, "hutter")
 	edit := func(kind string, count int) string {
@@ -111,7 +111,7 @@ func TestAnotherTenantCanNotVoidAUsage(t *testing.T) {
 	consumer.isProtected(bundles, "used", "says Usage needed")
 }
 
-func TestLongUsagesProtectWhileTheirExportCanNotBeRead(t *testing.T) {
+func TestUsagesProtectWhileTheirExportCanNotBeRead(t *testing.T) {
 	alone(t)
 	consumer := newConsumer(t, "unreadusage")
 	consumer.declaresUse("reason: it is audited")

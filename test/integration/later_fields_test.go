@@ -22,7 +22,7 @@ const laterFields = `spec: {note: string, costCenter: string, rotation: integer 
     rule: "has(self.costCenter) || (oldSelf.hasValue() && !has(oldSelf.value().costCenter))", optionalOldSelf: true,
     fieldPath: .costCenter, reason: FieldValueRequired, message: new instances need a cost center}]`
 
-func TestLongFieldsOfALaterRevisionBlockNoUpdateAndLoseNoRotation(t *testing.T) {
+func TestFieldsOfALaterRevisionBlockNoUpdateAndLoseNoRotation(t *testing.T) {
 	t.Parallel()
 	provider, user := theOffers(t), newUser(t, "passholder")
 	pass := func(name, more string) string {

@@ -144,7 +144,7 @@ func TestNarrowClaimHidesOtherSecrets(t *testing.T) {
 	}
 }
 
-func TestLongNarrowClaimIsShownFirstAndChangedInPlace(t *testing.T) {
+func TestNarrowClaimIsShownFirstAndChangedInPlace(t *testing.T) {
 	t.Parallel()
 	s := newLoginScene(t, "narrow-changes")
 	s.provider.kubectl("create", "clusterrolebinding", "binder", "--clusterrole="+loginExport+":bind", "--user="+string(s.consumer.user))
@@ -172,7 +172,7 @@ func TestLongNarrowClaimIsShownFirstAndChangedInPlace(t *testing.T) {
 	s.keeps(configMaps, notes)
 }
 
-func TestLongNarrowClaimHoldsBackARevisionThatReads(t *testing.T) {
+func TestNarrowClaimHoldsBackARevisionThatReads(t *testing.T) {
 	t.Parallel()
 	s := newLoginScene(t, "narrow-reads")
 	s.bind(ownSecrets)
@@ -195,7 +195,7 @@ func TestLongNarrowClaimHoldsBackARevisionThatReads(t *testing.T) {
 	s.keeps(secrets, child)
 }
 
-func TestLongNarrowClaimIsNotEnoughForAnOperation(t *testing.T) {
+func TestNarrowClaimIsNotEnoughForAnOperation(t *testing.T) {
 	t.Parallel()
 	s := newLoginScene(t, "narrow-runs")
 	s.bind(ownSecrets)

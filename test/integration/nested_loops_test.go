@@ -49,7 +49,7 @@ func TestALoopOfBlueprintsIsRefusedWhereItCloses(t *testing.T) {
 // groves are trees' provider's, composed of branches in its own workspace.
 var groves = layer{trees.provider, nestedResource("groves"), "Grove"}
 
-func TestLongAProviderCanBeTheConsumerOfWhatItsOwnInstancesAreComposedOf(t *testing.T) {
+func TestAProviderCanBeTheConsumerOfWhatItsOwnInstancesAreComposedOf(t *testing.T) {
 	t.Parallel()
 	must(t, nestedReady())
 	provider := as(t, groves.provider)

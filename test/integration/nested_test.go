@@ -92,7 +92,7 @@ func TestWhatADeepChildRefusesIsTheAnswerToTheUser(t *testing.T) {
 	}
 }
 
-func TestLongDriftInTheMiddleOfNestedInstancesIsRepaired(t *testing.T) {
+func TestDriftInTheMiddleOfNestedInstancesIsRepaired(t *testing.T) {
 	t.Parallel()
 	consumer := newGrower(t, "grown")
 	consumer.grows("elm", "right")
@@ -141,7 +141,7 @@ func TestNestedInstancesAreDeletedFromTheBottom(t *testing.T) {
 	})
 }
 
-func TestLongAClaimOnANestedKindIsAskedForByNameAndMayBeAcceptedLater(t *testing.T) {
+func TestAClaimOnANestedKindIsAskedForByNameAndMayBeAcceptedLater(t *testing.T) {
 	t.Parallel()
 	consumer := newGrower(t, "hesitates")
 	must(t, bindLayer(t.Context(), consumer.user, trees, "branches"))
@@ -179,7 +179,7 @@ func TestLongAClaimOnANestedKindIsAskedForByNameAndMayBeAcceptedLater(t *testing
 	eventually(t, "trees can be planted", plant)
 }
 
-func TestLongNestedInstancesGoWhenTheOuterKindIsUnbound(t *testing.T) {
+func TestNestedInstancesGoWhenTheOuterKindIsUnbound(t *testing.T) {
 	t.Parallel()
 	consumer := newGrower(t, "uproots")
 	consumer.grows("yew", "hello")

@@ -40,7 +40,7 @@ func reporting(provider actor) string {
 	return "- {name: report, function: reporter}"
 }
 
-func TestLongPageShowsOperationsAndTheirRuns(t *testing.T) {
+func TestPageShowsOperationsAndTheirRuns(t *testing.T) {
 	t.Parallel()
 	const markup = "<b>nettles</b>"
 	c := newChore(t, "weeding")
@@ -96,7 +96,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: blueprin
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: apprentice}]
 `
 
-func TestLongPageShowsPipelinesToWhoeverMayNotReadOperations(t *testing.T) {
+func TestPageShowsPipelinesToWhoeverMayNotReadOperations(t *testing.T) {
 	t.Parallel()
 	must(t, gardensReady())
 	must(t, bed.Apply(t.Context(), gardener, blueprintReader))

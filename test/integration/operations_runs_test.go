@@ -149,7 +149,7 @@ func TestLongTheGuideToOperationsWorks(t *testing.T) {
 	})
 }
 
-func TestLongAStuckJobIsNoticedAndDelaysNoOtherInstance(t *testing.T) {
+func TestAStuckJobIsNoticedAndDelaysNoOtherInstance(t *testing.T) {
 	t.Parallel()
 	c := newChore(t, "mulching")
 	c.plant(c.east, "bramble")

@@ -112,7 +112,7 @@ func TestOwnerReferencesFollowThePolicyOfADeletion(t *testing.T) {
 	}
 }
 
-func TestLongOwnerReferencesWaitForFinalizersAndPausesButNotInACycle(t *testing.T) {
+func TestOwnerReferencesWaitForFinalizersAndPausesButNotInACycle(t *testing.T) {
 	t.Parallel()
 	a := newConsumer(t, "foreground")
 	top := a.createOwned(bundles, "top")
@@ -155,7 +155,7 @@ func (a actor) applyOwned(object *unstructured.Unstructured) string {
 	return output.Stderr
 }
 
-func TestLongOwnerReferencesThatKropCanNotFollowGetAWarningAndDeleteNothing(t *testing.T) {
+func TestOwnerReferencesThatKropCanNotFollowGetAWarningAndDeleteNothing(t *testing.T) {
 	t.Parallel()
 	a := newConsumer(t, "unfollowed")
 	a.awaitCollector()
@@ -194,7 +194,7 @@ func TestLongOwnerReferencesThatKropCanNotFollowGetAWarningAndDeleteNothing(t *t
 	a.staysWithOwners(bundles, "dangling", 1)
 }
 
-func TestLongOwnerReferencesAfterARestartOnlyDeleteForWhatWasSeen(t *testing.T) {
+func TestOwnerReferencesAfterARestartOnlyDeleteForWhatWasSeen(t *testing.T) {
 	alone(t)
 	a := newConsumer(t, "ownersrestart")
 	for _, name := range []string{"protected", "unseen", "later"} {
@@ -223,7 +223,7 @@ func TestLongOwnerReferencesAfterARestartOnlyDeleteForWhatWasSeen(t *testing.T) 
 }
 
 // kcp leaves an object alone while it doesn't know the kind of one owner. So only krop can have removed the other reference.
-func TestLongOwnerReferencesToADeletedInstanceDoNotWaitForKcp(t *testing.T) {
+func TestOwnerReferencesToADeletedInstanceDoNotWaitForKcp(t *testing.T) {
 	t.Parallel()
 	a := newConsumer(t, "sweptowners")
 	unknown := bundle("unknown", nil)
@@ -235,7 +235,7 @@ func TestLongOwnerReferencesToADeletedInstanceDoNotWaitForKcp(t *testing.T) {
 	a.delete(configMaps, "owned")
 }
 
-func TestLongOwnerReferencesCrossAPIsAndLeaveNestedInstancesToTheirParent(t *testing.T) {
+func TestOwnerReferencesCrossAPIsAndLeaveNestedInstancesToTheirParent(t *testing.T) {
 	t.Parallel()
 	a := newGrower(t, "nestedowners")
 	a.grows("oak", "text")
@@ -261,7 +261,7 @@ func (a actor) addOwner(resource schema.GroupVersionResource, name string, owner
 	})
 }
 
-func TestLongOwnerReferencesToChildrenGetAWarningAndDeleteNothing(t *testing.T) {
+func TestOwnerReferencesToChildrenGetAWarningAndDeleteNothing(t *testing.T) {
 	t.Parallel()
 	a := newGrower(t, "childowners")
 	a.grows("oak", "text")
@@ -284,7 +284,7 @@ func TestLongOwnerReferencesToChildrenGetAWarningAndDeleteNothing(t *testing.T) 
 	}
 }
 
-func TestLongOwnerReferencesWaitForTheUsersOfTheOwnerUnlessItOwnsThem(t *testing.T) {
+func TestOwnerReferencesWaitForTheUsersOfTheOwnerUnlessItOwnsThem(t *testing.T) {
 	t.Parallel()
 	a := newGazer(t, "usedowners")
 	owner := a.nests(leaves, namespace, "owner", "text")
@@ -302,7 +302,7 @@ func TestLongOwnerReferencesWaitForTheUsersOfTheOwnerUnlessItOwnsThem(t *testing
 	a.awaitCollected(leaves.resource, "owner")
 }
 
-func TestLongOwnerReferencesDoNotWaitForWhatAChildOfTheOwnerUses(t *testing.T) {
+func TestOwnerReferencesDoNotWaitForWhatAChildOfTheOwnerUses(t *testing.T) {
 	t.Parallel()
 	a := newGrower(t, "heldowners")
 	a.kubectl("krop", "bind", "root:krop:usages.krop.opendefense.cloud")

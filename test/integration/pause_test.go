@@ -78,8 +78,8 @@ func TestAPausedInstanceIsLeftAsItIsAndCatchesUp(t *testing.T) {
 	})
 }
 
-// TestLongAPauseEndsWithWhatTheInstanceIsIn has nobody left who could end it.
-func TestLongAPauseEndsWithWhatTheInstanceIsIn(t *testing.T) {
+// TestAPauseEndsWithWhatTheInstanceIsIn has nobody left who could end it.
+func TestAPauseEndsWithWhatTheInstanceIsIn(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "pauseends")
 	inTeam := newInstanceIn(t, consumer, "team", "paused")
@@ -95,8 +95,8 @@ func TestLongAPauseEndsWithWhatTheInstanceIsIn(t *testing.T) {
 	eventually(t, "the provider's children are gone", func() error { return nothingOf(left, provider) })
 }
 
-// TestLongAPausedBlueprintIsNotRolledOut neither to the export nor to instances.
-func TestLongAPausedBlueprintIsNotRolledOut(t *testing.T) {
+// TestAPausedBlueprintIsNotRolledOut neither to the export nor to instances.
+func TestAPausedBlueprintIsNotRolledOut(t *testing.T) {
 	t.Parallel()
 	theOffers(t)
 	provider := newProvider(t, "brakes")

@@ -58,7 +58,7 @@ func wantTexts(t *testing.T, in string, texts ...string) {
 	}
 }
 
-func TestLongADryRunOfABlueprintSaysWhatItDoesToInstances(t *testing.T) {
+func TestADryRunOfABlueprintSaysWhatItDoesToInstances(t *testing.T) {
 	t.Parallel()
 	provider, consumer := newVolumes(t, "previews")
 	consumer.makesVolume("one", "")

@@ -132,8 +132,8 @@ func TestAnInstanceThatAnotherUsesCanNotBeDeleted(t *testing.T) {
 	})
 }
 
-// TestLongWhatIsUsedGoesAfterItsUsers holds the user by a finalizer while their namespace is being deleted.
-func TestLongWhatIsUsedGoesAfterItsUsers(t *testing.T) {
+// TestWhatIsUsedGoesAfterItsUsers holds the user by a finalizer while their namespace is being deleted.
+func TestWhatIsUsedGoesAfterItsUsers(t *testing.T) {
 	t.Parallel()
 	consumer := newGazer(t, "order")
 	made := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": "team"}}}
@@ -183,8 +183,8 @@ func TestANewRevisionLeavesAProtectedChild(t *testing.T) {
 	eventually(t, "the leaf is gone", func() error { return consumer.missing(leaves.resource, "twig-leaf") })
 }
 
-// TestLongADeclaredUseProtectsAnInstance by another object, and for a reason alone.
-func TestLongADeclaredUseProtectsAnInstance(t *testing.T) {
+// TestADeclaredUseProtectsAnInstance by another object, and for a reason alone.
+func TestADeclaredUseProtectsAnInstance(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "declares")
 	consumer.kubectl("krop", "bind", "root:krop:usages.krop.opendefense.cloud")

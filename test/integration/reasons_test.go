@@ -11,7 +11,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-func TestLongAnInstanceWaitsForANameThatIsTakenTwoLevelsBelow(t *testing.T) {
+func TestAnInstanceWaitsForANameThatIsTakenTwoLevelsBelow(t *testing.T) {
 	t.Parallel()
 	consumer := newGrower(t, "crowded")
 	eventually(t, "kcp has applied the claims of all three bindings", func() error {
@@ -36,7 +36,7 @@ func TestLongAnInstanceWaitsForANameThatIsTakenTwoLevelsBelow(t *testing.T) {
 	})
 }
 
-func TestLongThePlanOfABlueprintOfKroNamesTheImport(t *testing.T) {
+func TestThePlanOfABlueprintOfKroNamesTheImport(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "kro.yaml")
 	must(t, os.WriteFile(file, []byte("apiVersion: kro.run/v1alpha1\nkind: ResourceGraphDefinition\nmetadata: {name: apps}\n"), 0o600))

@@ -25,9 +25,9 @@ var (
 
 const partsDefinition = "parts.recompile.example.org"
 
-// TestLongKindsOfABlueprintComeChangeAndGo is one story, since each step begins where the one before it ended. krop's resync is
+// TestKindsOfABlueprintComeChangeAndGo is one story, since each step begins where the one before it ended. krop's resync is
 // an hour away: whatever it notices, it notices by an event.
-func TestLongKindsOfABlueprintComeChangeAndGo(t *testing.T) {
+func TestKindsOfABlueprintComeChangeAndGo(t *testing.T) {
 	alone(t)
 	provider, consumer := theOffers(t), newUser(t, "machinist")
 	m := &machinery{t: t, provider: provider, consumer: consumer}

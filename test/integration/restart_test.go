@@ -181,7 +181,7 @@ func noOrphans(consumer, provider actor, kind schema.GroupVersionResource) error
 	return nil
 }
 
-func TestLongRestartGoesOnWhereItWas(t *testing.T) {
+func TestRestartGoesOnWhereItWas(t *testing.T) {
 	alone(t)
 	provider, consumer := theOffers(t), newConsumer(t, "restarts")
 	pending := consumer.create(bundle("pending", nil))
@@ -216,9 +216,9 @@ func TestLongRestartGoesOnWhereItWas(t *testing.T) {
 	}
 }
 
-// TestLongARestartTouchesNobody has two providers with a blueprint of one name, and consumers whose instances are called alike:
+// TestARestartTouchesNobody has two providers with a blueprint of one name, and consumers whose instances are called alike:
 // only the workspace tells them apart. Each must have what it had once krop is back.
-func TestLongARestartTouchesNobody(t *testing.T) {
+func TestARestartTouchesNobody(t *testing.T) {
 	alone(t)
 	first, second := theOffers(t), newProvider(t, "alike")
 	tenants := map[testbed.User][]actor{

@@ -9,8 +9,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// TestLongSkippedInstancesReturnInSteps has a revision that needs a claim, and then names that the consumer has taken.
-func TestLongSkippedInstancesReturnInSteps(t *testing.T) {
+// TestSkippedInstancesReturnInSteps has a revision that needs a claim, and then names that the consumer has taken.
+func TestSkippedInstancesReturnInSteps(t *testing.T) {
 	t.Parallel()
 	o := newOffering(t, "Pontoon", "pontoons", newUser(t, "ferrymen"))
 	o.fill(t, 2)

@@ -82,8 +82,8 @@ func (a actor) revisionOf(name string, want int64) error {
 	return nil
 }
 
-// TestLongInstancesFollowTheirBlueprintAsFarAsConsumersLetThem adds a kind of children, takes it back, and drops the last one.
-func TestLongInstancesFollowTheirBlueprintAsFarAsConsumersLetThem(t *testing.T) {
+// TestInstancesFollowTheirBlueprintAsFarAsConsumersLetThem adds a kind of children, takes it back, and drops the last one.
+func TestInstancesFollowTheirBlueprintAsFarAsConsumersLetThem(t *testing.T) {
 	t.Parallel()
 	provider := theOffers(t)
 	provider.publishCrates("ConfigMap")

@@ -26,8 +26,8 @@ spec:
 `, name, authoringGroup, strings.TrimSuffix(name[1:], "s"), status, label, text, resource)
 }
 
-// TestLongAfterARollbackABlueprintIsWhatIsApplied also if the revision had parts that the next file doesn't have.
-func TestLongAfterARollbackABlueprintIsWhatIsApplied(t *testing.T) {
+// TestAfterARollbackABlueprintIsWhatIsApplied also if the revision had parts that the next file doesn't have.
+func TestAfterARollbackABlueprintIsWhatIsApplied(t *testing.T) {
 	t.Parallel()
 	provider := theOffers(t)
 	for name, args := range map[string][]string{"hulls": nil, "hatches": {"--server-side", "--force-conflicts"}} {

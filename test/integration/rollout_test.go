@@ -224,8 +224,8 @@ func (o *offering) staysBehind(t *testing.T, moved string) {
 	}
 }
 
-// TestLongAFewHealthyInstancesFollowAtOnce also goes back, pauses, and goes on.
-func TestLongAFewHealthyInstancesFollowAtOnce(t *testing.T) {
+// TestAFewHealthyInstancesFollowAtOnce also goes back, pauses, and goes on.
+func TestAFewHealthyInstancesFollowAtOnce(t *testing.T) {
 	t.Parallel()
 	o := newOffering(t, "Raft", "rafts", newUser(t, "rafters"))
 	o.fill(t, 3)
@@ -259,8 +259,8 @@ func field(object *unstructured.Unstructured, path ...string) any {
 	return value
 }
 
-// TestLongUsersChooseTheRevisionOfTheirInstances has them go forwards and backwards, with both strategies.
-func TestLongUsersChooseTheRevisionOfTheirInstances(t *testing.T) {
+// TestUsersChooseTheRevisionOfTheirInstances has them go forwards and backwards, with both strategies.
+func TestUsersChooseTheRevisionOfTheirInstances(t *testing.T) {
 	t.Parallel()
 	o := newOffering(t, "Boat", "boats", newUser(t, "boaters"))
 	o.fill(t, 2)
@@ -373,8 +373,8 @@ func (o *offering) waitsWith(t *testing.T, revision int64, count int) {
 	})
 }
 
-// TestLongARolloutGoesOnWithoutAConsumerWhoseInstancesFail has one whose instances are never ready with the new revision.
-func TestLongARolloutGoesOnWithoutAConsumerWhoseInstancesFail(t *testing.T) {
+// TestARolloutGoesOnWithoutAConsumerWhoseInstancesFail has one whose instances are never ready with the new revision.
+func TestARolloutGoesOnWithoutAConsumerWhoseInstancesFail(t *testing.T) {
 	t.Parallel()
 	o := newOffering(t, "Kayak", "kayaks", newUser(t, "kayakers"))
 	failing := *o

@@ -43,7 +43,7 @@ func TestDescribeTellsWhatHappenedToChildren(t *testing.T) {
 	eventually(t, "an adoption is told", func() error { return consumer.describes("bundle", "kept", "Adopted", "existed before") })
 }
 
-func TestLongDescribeTellsWhyChildrenAreMissing(t *testing.T) {
+func TestDescribeTellsWhyChildrenAreMissing(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "lacks")
 	consumer.create(bundle("lacking", nil))
@@ -79,7 +79,7 @@ func (a actor) acceptEvents() {
 		{"group": "", "resource": "events", "verbs": ["create", "patch"], "state": "Accepted", "selector": {"matchAll": true}}}]`)
 }
 
-func TestLongDescribeTellsWhatHappenedToABlueprint(t *testing.T) {
+func TestDescribeTellsWhatHappenedToABlueprint(t *testing.T) {
 	t.Parallel()
 	eventually(t, "it was published", func() error { return theOffers(t).describes("rgd", "bundles", "Published", "consumers can bind") })
 }
@@ -96,7 +96,7 @@ func (a actor) describes(kind, name, reason, message string) error {
 	return fmt.Errorf("no event %s with %s in: %s", reason, message, events)
 }
 
-func TestLongMetricsTellWhatWasDone(t *testing.T) {
+func TestMetricsTellWhatWasDone(t *testing.T) {
 	alone(t) // other tests would raise the counters too
 	_, consumer := theOffers(t), newConsumer(t, "measures")
 	before := scrape(t)

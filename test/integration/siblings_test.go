@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestLongRelatedBlueprintsArePublishedByOneApply(t *testing.T) {
+func TestRelatedBlueprintsArePublishedByOneApply(t *testing.T) {
 	t.Parallel()
 	provider, folder := as(t, bed.NewProvider(t, "siblings")), testdata("siblings")
 	consumer := as(t, bed.NewConsumer(t, "siblings-user", provider.user))

@@ -64,7 +64,7 @@ func TestLongEncryptedStorageIsBackedUpCheckedAndRestored(t *testing.T) {
 	}
 }
 
-func TestLongEmptyStorageWithPublishedAPIsIsLogged(t *testing.T) {
+func TestEmptyStorageWithPublishedAPIsIsLogged(t *testing.T) {
 	alone(t)
 	theOffers(t)
 	t.Cleanup(func() { restartUntilLogged(t, "starting krop") })

@@ -17,7 +17,7 @@ func openUI(t *testing.T, user testbed.User, flags ...string) *browser.Page {
 	return browser.Open(t, browser.ServeUI(t, filepath.Join(checkout, "bin", "krop"), bed.Kubeconfig(user), flags...))
 }
 
-func TestLongPageShowsWhatAnInstanceWaitsFor(t *testing.T) {
+func TestPageShowsWhatAnInstanceWaitsFor(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "pictures")
 	page := openUI(t, consumer.user)
@@ -46,7 +46,7 @@ func TestLongPageShowsWhatAnInstanceWaitsFor(t *testing.T) {
 	page.See("button", "1 ACTIVE")
 }
 
-func TestLongPageShowsBlueprintsAndTheirRevisions(t *testing.T) {
+func TestPageShowsBlueprintsAndTheirRevisions(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "counted")
 	consumer.create(bundle("one", nil))
@@ -61,7 +61,7 @@ func TestLongPageShowsBlueprintsAndTheirRevisions(t *testing.T) {
 	page.Gone("cell", "?")
 }
 
-func TestLongPageSaysThatItsDataIsOldWhileKropHangsOrIsDown(t *testing.T) {
+func TestPageSaysThatItsDataIsOldWhileKropHangsOrIsDown(t *testing.T) {
 	alone(t)
 	consumer := newConsumer(t, "onlooker")
 	consumer.create(bundle("watched", nil))
@@ -134,7 +134,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: editor}
 subjects: [{kind: User, name: editor}]
 `
 
-func TestLongPageServesUsersWithRightsInOneNamespace(t *testing.T) {
+func TestPageServesUsersWithRightsInOneNamespace(t *testing.T) {
 	t.Parallel()
 	consumer := newConsumer(t, "landlord")
 	consumer.kubectl("create", "namespace", "west")

@@ -31,7 +31,7 @@ func childless(name, kind string, resources ...any) *unstructured.Unstructured {
 	}}
 }
 
-func TestLongPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
+func TestPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
 	t.Parallel()
 	provider := theOffers(t)
 	_, err := provider.Resource(blueprints).Create(t.Context(), childless("keepsakes", "Keepsake"), metav1.CreateOptions{})
@@ -123,8 +123,8 @@ func TestProviderWhoDeletesItsWorkspace(t *testing.T) {
 	eventually(t, "it goes with the binding", func() error { return consumer.missing(configMaps, "one") })
 }
 
-// TestLongProviderThatKropHasLost takes krop's rights and its finalizer away before it deletes its workspace.
-func TestLongProviderThatKropHasLost(t *testing.T) {
+// TestProviderThatKropHasLost takes krop's rights and its finalizer away before it deletes its workspace.
+func TestProviderThatKropHasLost(t *testing.T) {
 	alone(t)
 	host := theHost(t)
 	provider, consumer := newRigProvider(t, "vanishes", "forgotten")

@@ -225,8 +225,8 @@ func (a actor) seesInBoth(v vaults) {
 	}
 }
 
-// TestLongAnInstanceThatKeepsItsRevisionIsReadInTheVersionOfThat has a consumer who doesn't accept a claim that the new version needs.
-func TestLongAnInstanceThatKeepsItsRevisionIsReadInTheVersionOfThat(t *testing.T) {
+// TestAnInstanceThatKeepsItsRevisionIsReadInTheVersionOfThat has a consumer who doesn't accept a claim that the new version needs.
+func TestAnInstanceThatKeepsItsRevisionIsReadInTheVersionOfThat(t *testing.T) {
 	t.Parallel()
 	provider, slow, v := theOffers(t), newUser(t, "keeping"), vaultsOf("keeping")
 	v.publish(provider, vaultsV1alpha1)

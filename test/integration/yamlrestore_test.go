@@ -24,7 +24,7 @@ func editedBackup(t *testing.T, backup string, removed ...string) string {
 	return string(edited)
 }
 
-func TestLongABackupByKubectlIsRestoredHereAndInAnotherWorkspace(t *testing.T) {
+func TestABackupByKubectlIsRestoredHereAndInAnotherWorkspace(t *testing.T) {
 	t.Parallel()
 	here, there := newConsumer(t, "backedup"), newConsumer(t, "restoredto")
 	here.createOwned(bundles, "x")

@@ -66,7 +66,7 @@ func (o order) reportContainer(server, state string) {
 	}
 }
 
-func TestLongAConsumerUnderstandsAndRepairsACache(t *testing.T) {
+func TestAConsumerUnderstandsAndRepairsACache(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "explained")
 	s.offer(cache)
@@ -127,7 +127,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: inner-ca
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: krop}]
 `
 
-func TestLongACausePassesUpThroughANestedInstanceWithoutTheHostsText(t *testing.T) {
+func TestACausePassesUpThroughANestedInstanceWithoutTheHostsText(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "inner")
 	_, err := s.publish(cache)

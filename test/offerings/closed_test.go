@@ -8,7 +8,7 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-func TestLongTheCommandOfTheRejectionOpensAClosedNamespace(t *testing.T) {
+func TestTheCommandOfTheRejectionOpensAClosedNamespace(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "closed")
 	_, err := bed.Kubectl(testbed.Host).Run(t.Context(), "create", "namespace", s.name)

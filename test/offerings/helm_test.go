@@ -37,7 +37,7 @@ func (s scene) awaitOutput(user testbed.User, want, command string) {
 }
 
 // No resync comes in this suite, so each step also shows that an event of the release's StatefulSet leads to a pass.
-func TestLongAChartIsWatchedAndReturnsWithItsPassword(t *testing.T) {
+func TestAChartIsWatchedAndReturnsWithItsPassword(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "charted")
 	_, err := bed.Kubectl(testbed.Host).Run(t.Context(), "apply", "-f", "../../examples/helm/tests/kinds.yaml", "-f", "../../examples/helm/host.yaml")

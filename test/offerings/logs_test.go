@@ -221,7 +221,7 @@ func TestConsumersReadTheLogsOfTheirOwnPods(t *testing.T) {
 	}
 }
 
-func TestLongLogsAndSessionsOnAHostNeedTheRightsOfItsKubeconfig(t *testing.T) {
+func TestLogsAndSessionsOnAHostNeedTheRightsOfItsKubeconfig(t *testing.T) {
 	t.Parallel()
 	s := shops{newScene(t, "hostlogs")}
 	grant := func(role string) {

@@ -59,7 +59,7 @@ func TestEditsThatWouldDeleteADatabaseAreRejected(t *testing.T) {
 	s.wantDatabase(before)
 }
 
-func TestLongSwitchingMetricsOffMakesAnOrphanOfTheDatabase(t *testing.T) {
+func TestSwitchingMetricsOffMakesAnOrphanOfTheDatabase(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "switched")
 	s.offer(postgres, withMetrics("true")...)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestLongThePageListsEachInstanceOnceWhateverItsVersionsAndScope(t *testing.T) {
+func TestThePageListsEachInstanceOnceWhateverItsVersionsAndScope(t *testing.T) {
 	t.Parallel()
 	provider := bed.NewProvider(t, "atlas")
 	kubectlAs(t, provider, "apply", "-f=testdata/listed.yaml")

@@ -77,7 +77,7 @@ spec: {image: large, secretName: mine}
 {apiVersion: v1, kind: ConfigMap, metadata: {namespace: %[1]q, name: hash-ca}, data: {ca: first}}`
 )
 
-func TestLongAnObjectOfAPISyncAgentMovesWithItsCopies(t *testing.T) {
+func TestAnObjectOfAPISyncAgentMovesWithItsCopies(t *testing.T) {
 	t.Parallel()
 	s, folder := queueScene{t}, t.TempDir()
 	apply := func(user testbed.User, manifests string) error {

@@ -7,8 +7,8 @@ import (
 	"go.opendefense.cloud/krop/test/demo/story"
 )
 
-// TestLongStoryInProduction plays what make demo shows. The provider is on another shard than krop's workspace, and each shard has a consumer.
-func TestLongStoryInProduction(t *testing.T) {
+// TestStoryInProduction plays what make demo shows. The provider is on another shard than krop's workspace, and each shard has a consumer.
+func TestStoryInProduction(t *testing.T) {
 	checkout, err := filepath.Abs("../..")
 	must(t, err)
 	scene, err := story.NewScene(theBed(t).Bed, checkout)

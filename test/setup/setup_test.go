@@ -19,7 +19,7 @@ import (
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
-func TestLongCheckNamesTheFirstThingToRepair(t *testing.T) {
+func TestCheckNamesTheFirstThingToRepair(t *testing.T) {
 	i := install(t, testbed.Options{RedirectWatches: true})
 	t.Run("a good installation passes as in the manual", i.testGood)
 	t.Run("the trial", i.testTrial)
